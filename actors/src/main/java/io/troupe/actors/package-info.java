@@ -1,4 +1,4 @@
-/** The vocabulary of the system. */
+/** Ids, value types and messages that all roles share. */
 @NullMarked
 package io.troupe.actors;
 

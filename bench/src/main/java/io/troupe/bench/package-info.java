@@ -1,6 +1,6 @@
 /**
- * Benchmarks; each compares with a named peer or limit in the same run, round by round. Start
- * reading at {@link io.troupe.bench.Main}; what they compare with stands in bench/README.md.
+ * Benchmarks. Each alternates rounds with a named peer or baseline in the same run. Start at {@link
+ * io.troupe.bench.Main}; bench/README.md describes the baselines.
  */
 @NullMarked
 package io.troupe.bench;

@@ -14,7 +14,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Not the figures: that each benchmark runs, checks its results, tells them and leaves nothing. */
+/**
+ * Checks that each benchmark runs, verifies and reports its results, and cleans up. It does not
+ * check performance.
+ */
 final class SmokeTest {
   @TempDir Path dir;
 

@@ -4,22 +4,23 @@ import com.typesafe.config.Config;
 import java.time.Duration;
 
 /**
- * Of gateways and clients.
+ * The client settings in {@code troupe.gateway}.
  *
- * @param requestTimeout after which a request fails with EIO; 100 ms to 10 min
- * @param metadataAttempt after which a Volume that did not answer is asked again; 10 ms to 10 min
- * @param metadataTimeout after which that ends with EIO; not less than an attempt, up to 1 h
- * @param contentTimeout after which reads, writes and syncs of content that an OSD does not answer
- *     end with EIO; not less than the request timeout, up to 1 h
- * @param diskTimeout the same where the OSD is there, and its disk is slow; not less, up to 1 h
- * @param volumeTimeout for making and removing volumes; not less than the request timeout, up to 1
- *     h
- * @param reportInterval how often sizes of files being written are told to the MRC; 10 ms to 1 h
- * @param staleness how old relaxed reads may be; 100 ms to 1 h
- * @param unsyncedMemoryBytes for copies of what no sync has covered, to be written again where an
- *     OSD is lost; 0 to keep none, up to 64 GiB
+ * @param requestTimeout time until a request fails with EIO; 100 ms to 10 min
+ * @param metadataAttempt time until an unanswered metadata request is retried; 10 ms to 10 min
+ * @param metadataTimeout time until those retries end with EIO; from one attempt to 1 h
+ * @param contentTimeout time until reads, writes and syncs on an unresponsive OSD fail with EIO;
+ *     from the request timeout to 1 h
+ * @param diskTimeout the corresponding time if the OSD responds but its disk is slow; from the
+ *     content timeout to 1 h
+ * @param volumeTimeout timeout for creating and removing volumes; from the request timeout to 1 h
+ * @param reportInterval how often the sizes of files being written are reported to the MRC; 10 ms
+ *     to 1 h
+ * @param staleness maximum staleness of relaxed reads; 100 ms to 1 h
+ * @param unsyncedMemoryBytes memory for copies of unsynced writes, which are replayed if an OSD is
+ *     lost; 0 (none) to 64 GiB
  * @param clientHost the address at which nodes of release 0.2 reach a trusted client
- * @param isHard no timeout ends a call: it waits until it is answered
+ * @param isHard whether calls wait indefinitely instead of timing out
  */
 public record GatewaySettings(
     Duration requestTimeout,
@@ -54,7 +55,7 @@ public record GatewaySettings(
     }
   }
 
-  /** Of a client whose calls fail when their time is over. */
+  /** Creates settings for a client whose calls time out. */
   public GatewaySettings(
       Duration requestTimeout,
       Duration metadataAttempt,
@@ -97,7 +98,7 @@ public record GatewaySettings(
         c.getDuration("metadata-attempt"),
         c.getDuration("metadata-timeout"),
         contentTimeout,
-        // Who has set the former long ago may not know of the latter.
+        // An older configuration may raise content-timeout without setting disk-timeout.
         diskTimeout.compareTo(contentTimeout) < 0 ? contentTimeout : diskTimeout,
         c.getDuration("volume-timeout"),
         c.getDuration("report-interval"),

@@ -1,4 +1,7 @@
-/** The gateway: striped I/O, the file system of inodes, and the Java client. */
+/**
+ * The gateway, Troupe's client library: striped I/O, the inode-based file system, and the Java
+ * client.
+ */
 @NullMarked
 package io.troupe.gateway;
 

@@ -56,7 +56,7 @@ public final class FuseMount implements AutoCloseable {
 
   private static final Duration BUSY_RETRY = Duration.ofMillis(50);
 
-  /** No term lasts longer. */
+  /** The maximum duration of a delegation lease. */
   private static final Duration LONGEST_VALID = Duration.ofSeconds(3);
 
   private final Path directory;
@@ -93,10 +93,10 @@ public final class FuseMount implements AutoCloseable {
   }
 
   /**
-   * Mounts a file system whose root is inode 1. Returns when it can be used. A stale mount of ours
-   * on the directory, left by a process that was killed, is detached first.
+   * Mounts a file system whose root is inode 1, and returns when it is usable. A stale Troupe mount
+   * that a killed process has left on the directory is detached first.
    *
-   * @throws MountException with the cause and what helps, if it cannot be mounted
+   * @throws MountException if mounting fails; the message gives the cause and the remedy
    */
   public static FuseMount mount(InodeFileSystem fs, Path directory, FuseSettings settings)
       throws IOException {
@@ -129,9 +129,9 @@ public final class FuseMount implements AutoCloseable {
   }
 
   /**
-   * Goes on with the mount of a process that has died: programs notice a pause.
+   * Takes over the mount of a process that has died. Applications only notice a pause.
    *
-   * @param left with channels
+   * @param left the inherited state, which must include the FUSE descriptors
    */
   public static FuseMount takeOver(
       InodeFileSystem fs, Inheritance left, FuseSettings settings, Successor successor)
@@ -139,7 +139,8 @@ public final class FuseMount implements AutoCloseable {
     Estate.Mount was = left.estate().mount();
     Operations operations =
         new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
-    // What the dead one has let the kernel keep nobody can recall: others wait until that is over.
+    // Entries that the dead process let the kernel cache cannot be recalled, so other clients must
+    // wait until they have expired.
     Thread.sleep(
         cacheValidity(settings).minusMillis(ManagementFactory.getRuntimeMXBean().getUptime()));
     operations.takeOver(left.estate());
@@ -167,10 +168,9 @@ public final class FuseMount implements AutoCloseable {
   }
 
   /**
-   * Looks whether the directory can be mounted on, as {@link #mount} does, before a file system is
-   * there for it.
+   * Checks the mount point as {@link #mount} does, before the file system has been opened.
    *
-   * @throws MountException with the cause and what helps
+   * @throws MountException with the cause and the remedy
    */
   public static void check(Path directory) throws IOException {
     var unused = MountPoint.prepare(directory, Mounter.ofThisUser());
@@ -298,7 +298,7 @@ public final class FuseMount implements AutoCloseable {
         s.autoInvalidate());
   }
 
-  /** Cloned descriptors are of use once INIT is answered on the first. */
+  /** Handles INIT on the first descriptor. Cloned descriptors are usable only afterwards. */
   private static void agree(Reader reader, Operations operations, Path path) throws IOException {
     try {
       // Twice: a kernel with a higher major version asks again.
@@ -321,7 +321,9 @@ public final class FuseMount implements AutoCloseable {
     Keeper start() throws IOException;
   }
 
-  /** The keeper comes last: no process is to go on with a mount that nobody sees. */
+  /**
+   * Makes the mount visible. The supervisor starts last, so that it never revives a hidden mount.
+   */
   private void show(Optional<Backstage> backstage, OnMounted onMounted, KeeperStart start)
       throws IOException {
     try {
@@ -347,8 +349,7 @@ public final class FuseMount implements AutoCloseable {
     for (int i = 0; i < readers.size(); i++) {
       Reader reader = readers.get(i);
       String name = "fuse-" + settings.volume() + "-" + i;
-      // A thread that carries a request, or waits for the disk with it, needs another that reads
-      // on.
+      // A thread may run a request inline, and block on the disk, only if another keeps reading.
       Thread thread =
           readers.size() > 1
               ? new CarryingThread(() -> read(reader), name)
@@ -368,7 +369,7 @@ public final class FuseMount implements AutoCloseable {
     }
   }
 
-  /** On the last reader: nothing comes in any more; what is under way goes on to its end. */
+  /** Waits for the requests in flight and frees the resources. Runs on the last reader to exit. */
   private void end() {
     endKeeper();
     boolean quiet = false;
@@ -382,8 +383,8 @@ public final class FuseMount implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      // A reply that is still to come must not find its descriptor used for something else; and who
-      // waits for it, the one that unmounts among them, must not wait for ever.
+      // A late reply must not be written to a reused descriptor number. Callers that wait for it,
+      // including the unmount, must not block forever.
       if (quiet) {
         channels.forEach(Channel::close);
         pool.close();
@@ -415,30 +416,29 @@ public final class FuseMount implements AutoCloseable {
     }
   }
 
-  /** Without symbolic links. */
+  /** Returns the mount point, with symbolic links resolved. */
   public Path directory() {
     return directory;
   }
 
   /**
-   * Completes, on a thread of the mount, when it is unmounted, everything under way is answered and
-   * files that were still open are flushed.
+   * Returns a future that completes, on a thread of the mount, once the volume is unmounted, all
+   * requests in flight are answered and the remaining open files are flushed.
    */
   public CompletableFuture<Void> onUnmounted() {
     return unmounted.copy();
   }
 
   /**
-   * Unmounts. Waits until nobody uses it, up to the configured bound; then takes it out of the tree
-   * and ends the connection, so that who still has a file open gets ENOTCONN. What was written by
-   * then is flushed. Calling it again, or after the volume was unmounted from outside, does
-   * nothing.
+   * Unmounts the volume. Waits up to the configured timeout while the mount is busy, then detaches
+   * it and closes the connection, so that calls on open files fail with ENOTCONN. Data written
+   * until then is flushed. Does nothing if the volume is already unmounted, also from outside.
    *
    * @throws IOException if it cannot be unmounted
    */
   @Override
   public void close() throws IOException {
-    endKeeper(); // who is killed on its way out is not to be followed
+    endKeeper(); // a kill during shutdown must not trigger a takeover
     try {
       if (!unmountedInTime()) {
         LOG.warn(
@@ -455,9 +455,8 @@ public final class FuseMount implements AutoCloseable {
   }
 
   /**
-   * Takes the mount out of the tree and ends the readers, though the kernel has no end for them
-   * yet: each leaves after one more request, which asking for the space that is left makes. With
-   * their descriptors closed the kernel ends the connection.
+   * Detaches a busy mount and stops the readers. Each reader exits after one more request, which
+   * statfs(2) provokes. The kernel ends the connection once their descriptors are closed.
    */
   private void detach() throws IOException {
     int root = Descriptors.openPath(directory.toString());

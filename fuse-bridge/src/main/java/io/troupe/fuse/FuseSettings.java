@@ -63,7 +63,7 @@ public record FuseSettings(
     check(unmountTimeout.isPositive(), "unmount-timeout must be positive");
   }
 
-  /** Of a mount with one root. */
+  /** Creates settings for a mount with a single root inode. */
   public FuseSettings(
       String volume,
       int threads,
@@ -130,7 +130,7 @@ public record FuseSettings(
         source.isEmpty() ? "troupe:" + volume : source, choice(fuse, "allow-other"), restrictions);
   }
 
-  /** Whether reading does: a volume that nothing can be changed in stays as it is. */
+  /** Whether reads update access times. They never do on a read-only mount. */
   boolean setsAccessTimes() {
     return !options.restrictions().contains(Restriction.READ_ONLY)
         && !options.restrictions().contains(Restriction.NO_ACCESS_TIMES);

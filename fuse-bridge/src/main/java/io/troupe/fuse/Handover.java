@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * The old process's part of a remount. When the new process is connected, this one stops serving,
  * flushes, returns its delegations and exits. The new process then continues as after a crash.
  *
- * @param cacheValidity for how long the kernel may use a name or attributes without asking
+ * @param cacheValidity the longest time for which the kernel may cache a name or attributes
  */
 record Handover(
     InodeFileSystem fs, RequestGate gate, RequestPool pool, int readers, Duration cacheValidity) {
@@ -30,7 +30,7 @@ record Handover(
 
   private static final Duration FLUSH_LIMIT = Duration.ofSeconds(30);
 
-  /** For the steps that the new process can complete instead. */
+  /** Timeout for the steps that the new process can complete instead. */
   private static final Duration OPTIONAL_STEP_LIMIT = Duration.ofSeconds(2);
 
   /** Completes only if the remount fails, with the cause. */
@@ -61,7 +61,7 @@ record Handover(
   }
 
   private void quiesce() throws IOException, InterruptedException {
-    flush(FLUSH_LIMIT); // most of it, while programs still run
+    flush(FLUSH_LIMIT); // flushes most data while requests are still served
     gate.close();
     boolean unused = pool.awaitAllBut(readers, OPTIONAL_STEP_LIMIT);
     long pausedAt = System.nanoTime();
@@ -70,7 +70,10 @@ record Handover(
     Thread.sleep(cacheValidity.minusNanos(System.nanoTime() - pausedAt));
   }
 
-  /** A request that is still running may rely on them; the new process ends them in that case. */
+  /**
+   * Returns the delegations, unless a running request may rely on them. In that case the new
+   * process ends them.
+   */
   private void returnDelegations() throws IOException, InterruptedException {
     if (pool.awaitAllBut(readers, Duration.ZERO)) {
       flush(OPTIONAL_STEP_LIMIT); // a slow request may have finished since the last one

@@ -1,11 +1,11 @@
 /**
- * The FUSE bridge: the kernel's protocol over {@code /dev/fuse}, put to an {@link
- * io.troupe.gateway.fs.InodeFileSystem} and to nothing else. Inode based: hard links, files that
- * are open and unlinked, renames under open files are what they are on a local disk.
+ * The FUSE bridge: translates the kernel protocol on {@code /dev/fuse} into calls of an {@link
+ * io.troupe.gateway.fs.InodeFileSystem}, its only backend. It is inode-based, so hard links, open
+ * unlinked files and renames of open files behave as on a local disk.
  *
- * <p>Way of a request: a reader thread takes it from the kernel ({@code transport}), the operation
- * that is named like the kernel's puts it to the file system ({@code ops}, layouts in {@code
- * protocol}), and whichever thread completes it replies. No reader ever waits for the file system.
+ * <p>A reader thread receives a request from the kernel ({@code transport}), the operation named
+ * after its opcode calls the file system ({@code ops}, with struct layouts in {@code protocol}),
+ * and the thread that completes the call sends the reply. Readers never wait for the file system.
  * Start with {@link io.troupe.fuse.FuseMount}.
  */
 @NullMarked

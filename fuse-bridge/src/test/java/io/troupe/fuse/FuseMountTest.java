@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How a mount begins, ends and fails. */
+/** Tests mounting, unmounting and their failures. */
 @Timeout(60)
 @Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT})
 class FuseMountTest {
@@ -193,7 +193,7 @@ class FuseMountTest {
     assertThat(directory).isEmptyDirectory();
   }
 
-  /** Its own request must not wait for a cluster that may be gone. */
+  /** The statfs call of the unmount must not wait for a cluster that may be unreachable. */
   @Test
   void closesThoughAFileIsOpenAndNobodyTellsTheFreeSpace() throws Exception {
     CompletableFuture<Result<VolumeStatistics>> answer = new CompletableFuture<>();

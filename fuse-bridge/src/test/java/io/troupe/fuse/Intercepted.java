@@ -8,9 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * Stands before a file system, counts calls by name, and lets a test answer some of them itself.
- */
+/** A file system proxy that counts calls by method name and lets a test stub some of them. */
 public final class Intercepted {
   /** Answers a call of a method of {@link InodeFileSystem}, or leaves it to the file system. */
   @FunctionalInterface

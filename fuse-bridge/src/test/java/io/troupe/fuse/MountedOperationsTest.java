@@ -44,8 +44,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What programs do on a mount, with a file system that completes on the calling thread and with one
- * that completes on others.
+ * Tests system calls on a real mount, with a file system that completes on the calling thread and
+ * with one that completes on other threads.
  */
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
@@ -288,7 +288,7 @@ class MountedOperationsTest {
       assertThat(fs.inodes()).isEqualTo(before + 1);
     }
     Shell.run(d, "sync .");
-    // RELEASE follows close in its own time; what comes behind it in the same queue waits for it.
+    // The kernel sends RELEASE asynchronously after close; later requests queue behind it.
     while (fs.inodes() > before) {
       Thread.onSpinWait();
     }

@@ -10,7 +10,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
 
-/** renameat2(2), which the class library does not offer. */
+/** Calls renameat2(2), which the JDK does not offer. */
 @SuppressWarnings("restricted")
 final class RenameAt2 {
   static final int NO_REPLACE = 1;
@@ -27,7 +27,7 @@ final class RenameAt2 {
 
   private RenameAt2() {}
 
-  /** 0, or a negative error number. */
+  /** Returns 0 or {@code -errno}. */
   static int call(Path from, Path to, int flags) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment errno = arena.allocate(Linker.Option.captureStateLayout());

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A volume that is mounted twice, with caches that live longer than the test: who opens a file
- * after it was closed elsewhere reads what was written there.
+ * Tests close-to-open consistency between two mounts of a volume, with cache timeouts that outlast
+ * the test.
  */
 @Timeout(60)
 @Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT})
@@ -100,7 +100,7 @@ class SharedVolumeTest {
   void readsOnceWhatNobodyChanges() throws IOException {
     Files.write(here.resolve("f"), new byte[300_000]);
     Files.readAllBytes(there.resolve("f"));
-    // RELEASE comes in its own time.
+    // The kernel sends RELEASE asynchronously.
     while (calls.calls("release") == 0) {
       Thread.onSpinWait();
     }
@@ -124,7 +124,9 @@ class SharedVolumeTest {
     assertThat(Files.exists(there.resolve("n"))).isTrue();
   }
 
-  /** The kernel of the second mount still holds the name when the first one changes it. */
+  /**
+   * Writes the file through the first mount, and makes the second mount's kernel cache its name.
+   */
   private void held(String content) throws IOException {
     Files.writeString(here.resolve("f"), content);
     assertThat(Files.readString(there.resolve("f"))).isEqualTo(content);

@@ -7,11 +7,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** Runs tools as users do, bounded in time. */
+/** Runs shell commands with a timeout. */
 final class Shell {
   private static final long SECONDS = 20;
 
-  /** How it ended: its exit code, and what it printed, errors included, without blanks around. */
+  /** A command's exit code and its stripped output, including standard error. */
   record Outcome(int exitCode, String output) {}
 
   private Shell() {}
@@ -29,7 +29,7 @@ final class Shell {
     try {
       Path output = Files.createTempFile("troupe-shell", ".out");
       try {
-        // Into a file: a tool that hangs in the mount must not hold up who reads its output.
+        // Output goes to a file, so that a command that hangs in the mount cannot block the test.
         Process p =
             new ProcessBuilder("sh", "-c", "cd \"$0\" && " + command, directory.toString())
                 .redirectErrorStream(true)

@@ -18,16 +18,16 @@ import org.apache.pekko.persistence.typed.state.javadsl.Effect;
 import org.apache.pekko.persistence.typed.state.javadsl.SignalHandler;
 
 /**
- * The Lease entity: a thin handle onto the node's {@link LeaseNodeActor}, which has the live state
- * of all cells. The entity keeps what must survive a restart ({@link LeaseMemory}): it opens the
- * cell with it, a view is durably closed before that is told, and an epoch that no other node
- * remembers is durable before its grant is told. Otherwise nothing here waits for a disk.
+ * The Lease entity: a thin handle on the node's {@link LeaseNodeActor}, which has the live state of
+ * all cells. The entity persists the state that must survive a restart ({@link LeaseMemory}) and
+ * opens the cell with it. Closing a view, and granting an epoch that no other node remembers, are
+ * made durable before the reply. Nothing else waits for the disk.
  */
 public final class LeaseEntity {
   /** Tells the entity to stop, when it is passivated. The cell stays open as long as it is used. */
   public record Stop() implements LeaseCommand.Local {}
 
-  /** Starts the entity where others want this node to take part in the cell. */
+  /** Starts the entity when other nodes need this node to participate in the cell. */
   public record Participate() implements LeaseCommand.Local {}
 
   private record Answer(LeaseReply reply) implements LeaseCommand.Local {}
@@ -47,7 +47,7 @@ public final class LeaseEntity {
     private final ActorRef<LeaseNodeCommand> leases;
     private final ActorRef<LeaseReply> answers;
 
-    /** Who asked for a lease that nobody else can have; answered in this order. */
+    /** Requesters of a single-participant cell's lease, in reply order. */
     private final Deque<ActorRef<LeaseReply>> asking = new ArrayDeque<>();
 
     Participant(
@@ -73,7 +73,7 @@ public final class LeaseEntity {
           .build();
     }
 
-    /** Again and again, since a cell that was idle is forgotten. */
+    /** Opens the cell. Called repeatedly, because idle cells are evicted from memory. */
     private void open(LeaseMemory memory) {
       leases.tell(new LeaseNodeActor.Open(cell, memory.view(), memory.epoch()));
     }

@@ -5,10 +5,11 @@ import io.troupe.actors.serialization.KryoSerializable;
 import io.troupe.lsm.pekko.Essential;
 
 /**
- * What a participant keeps over restarts.
+ * The durable state of a lease participant.
  *
- * @param epoch the last that was granted while it was alone in its cell: nobody else remembers it
- * @param view older ones are closed
+ * @param epoch the last epoch granted while this was the only participant, which no other node
+ *     remembers
+ * @param view all older views are closed
  */
 record LeaseMemory(Epoch epoch, long view) implements Remembered, KryoSerializable, Essential {
   @Override

@@ -30,11 +30,11 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Carries the {@link LeaseNode}: one actor for all cells of a node. What its cells have to say to
- * another node after one turn of the mailbox goes there in one batch.
+ * Runs the {@link LeaseNode}: one actor for all cells of a node. All messages to one peer from one
+ * turn of the mailbox are sent as one batch.
  */
 public final class LeaseNodeActor {
-  /** Of the system actor, by which other nodes find it. */
+  /** The name of the system actor, by which other nodes find it. */
   public static final String NAME = "leases";
 
   private static final Duration COMPLAIN = Duration.ofSeconds(10);
@@ -49,18 +49,17 @@ public final class LeaseNodeActor {
       implements LeaseNodeCommand {}
 
   /**
-   * Whoever watches the lease gets on, and still wants it. To be said after each {@link
-   * LeaseReply.Granted}: the lease of one that hangs runs out. Where nothing is known of the
-   * watcher, since this actor was started anew or its {@link Hold} got lost, it is told {@link
-   * LeaseReply.Lost} of {@link Epoch#NONE}.
+   * Confirms that the watcher is alive and still wants the lease. Required after each {@link
+   * LeaseReply.Granted}, so that a hung holder's lease expires. If the watcher is unknown, because
+   * this actor restarted or the {@link Hold} was lost, the reply is {@link LeaseReply.Lost} with
+   * {@link Epoch#NONE}.
    */
   public record Confirm(CellId cell, ActorRef<LeaseReply> watcher) implements LeaseNodeCommand {}
 
   /**
-   * Gives the lease of that epoch up.
+   * Releases the lease of the given epoch.
    *
-   * @param successor the node that may come first; where there is none, the one that was named by
-   *     whoever asked for the release
+   * @param successor the node that may try first, unless a hand-over request has named one
    */
   public record Release(CellId cell, Epoch epoch, Optional<NodeId> successor)
       implements LeaseNodeCommand {
@@ -74,8 +73,8 @@ public final class LeaseNodeActor {
   record Close(CellId cell, long view, ActorRef<LeaseReply> replyTo) implements LeaseNodeCommand {}
 
   /**
-   * The node stops: whoever holds a lease is asked to release it. Answered when all have, or after
-   * the limit of the settings; leases that are then held still end by themselves.
+   * Asks all holders to release their leases because the node is stopping. The reply is sent when
+   * all have done so, or after the hand-over limit; remaining leases then expire.
    */
   public record HandAllOver(ActorRef<Done> replyTo) implements LeaseNodeCommand {}
 
@@ -125,7 +124,9 @@ public final class LeaseNodeActor {
             self, incarnation, settings.timing(), settings.limits(), this::heard, micros(began));
   }
 
-  /** As below; nothing that was said before the actor starts is remembered. */
+  /**
+   * Creates the actor. Its mute period, in which it does not vote, begins when the actor starts.
+   */
   public static Behavior<LeaseNodeCommand> create(
       NodeId self,
       LeaseSettings settings,
@@ -136,11 +137,11 @@ public final class LeaseNodeActor {
   }
 
   /**
-   * The actor of a node.
+   * Creates a node's lease actor.
    *
-   * @param began asked at each start: a time from which on nothing was said that it has forgotten
-   * @param incarnations draws one at random for each start: one that failed and is restarted has
-   *     forgotten as much as a node that was
+   * @param began called at each start; returns a time later than all forgotten promises and votes
+   * @param incarnations supplies a random incarnation for each start, since a restarted actor has
+   *     lost as much state as a restarted node
    */
   public static Behavior<LeaseNodeCommand> create(
       NodeId self,
@@ -192,7 +193,7 @@ public final class LeaseNodeActor {
   private Behavior<LeaseNodeCommand> after(Runnable step) {
     step.run();
     if (!flushing && leases.hasOutgoing()) {
-      // Behind what is in the mailbox already: that may have more to say to the same nodes.
+      // Flush after the messages already in the mailbox, which may add to the same batches.
       flushing = true;
       context.getSelf().tell(new Flush());
     }
@@ -314,7 +315,7 @@ public final class LeaseNodeActor {
   }
 
   private void answerTheEnd() {
-    // What was said last must be on its way before the node goes on to stop.
+    // The last messages must be sent before the shutdown continues.
     leases.flush((to, batch) -> peers.send(to, new LeaseBatch(self, batch)));
     waitingForTheEnd.forEach(r -> r.tell(Done.getInstance()));
     waitingForTheEnd.clear();

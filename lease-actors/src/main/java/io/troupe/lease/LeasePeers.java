@@ -4,9 +4,9 @@ import io.troupe.actors.id.CellId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseBatch;
 
-/** How the leases of a node reach other nodes, and the Lease entities of their own. */
+/** Connects a node's lease actor to other nodes and to the local Lease entities. */
 public interface LeasePeers {
-  /** Sends, or drops where the node cannot be reached now. */
+  /** Sends a batch, or drops it if the node is unreachable. */
   void send(NodeId to, LeaseBatch batch);
 
   /** Starts this node's Lease entity of a cell, which opens the cell. */

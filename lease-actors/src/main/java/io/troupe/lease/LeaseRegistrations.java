@@ -2,7 +2,7 @@ package io.troupe.lease;
 
 import io.troupe.actors.serialization.KryoRegistrations;
 
-/** Kryo numbers 400–429, of which 401 and those up to 419 are the vocabulary's. */
+/** Kryo ids 400–429, of which 401–419 belong to the shared message types. */
 public final class LeaseRegistrations implements KryoRegistrations {
   @Override
   public void register(Registrar registrar) {

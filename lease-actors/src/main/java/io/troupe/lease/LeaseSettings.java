@@ -7,19 +7,20 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code troupe.lease}.
+ * The settings under {@code troupe.lease}.
  *
- * @param tick how often a node looks what is due
- * @param handOverLimit how long a node that stops waits for those who hold leases
+ * @param tick interval at which timers are checked
+ * @param handOverLimit how long a stopping node waits for holders to release their leases
  */
 public record LeaseSettings(Timing timing, Limits limits, Duration tick, Duration handOverLimit) {
-  /** Who asks beyond that, while the first is not answered, is refused. */
+  /** Limit on unanswered acquire requests per cell; further requests are refused. */
   static final int MAX_ASKING = 64;
 
   /**
-   * Reads and checks them.
+   * Parses and validates the settings.
    *
-   * @throws IllegalArgumentException if leases are too short for the clocks and the network
+   * @throws IllegalArgumentException if the duration is too short for the clock drift and message
+   *     timeout
    */
   public static LeaseSettings of(Config c) {
     Timing timing =

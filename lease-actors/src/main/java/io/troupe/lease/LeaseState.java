@@ -3,7 +3,7 @@ package io.troupe.lease;
 import io.troupe.actors.id.Epoch;
 import io.troupe.actors.serialization.KryoSerializable;
 
-/** What was written while there were no views. */
+/** The legacy format of a participant's durable state, which has no view. */
 record LeaseState(Epoch epoch) implements Remembered, KryoSerializable {
   @Override
   public LeaseMemory memory() {

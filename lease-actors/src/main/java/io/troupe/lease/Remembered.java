@@ -1,6 +1,6 @@
 package io.troupe.lease;
 
-/** What may stand in the store. */
+/** The stored state of a Lease entity, in the current or the legacy format. */
 sealed interface Remembered permits LeaseMemory, LeaseState {
   LeaseMemory memory();
 }

@@ -1,6 +1,6 @@
 /**
- * Leases: who may act for a cell. The protocol is a state machine of its own; the entity carries
- * it.
+ * Leases, which give one node the exclusive right to act for a cell. The actors in this package run
+ * the protocol, which is a separate state machine.
  */
 @NullMarked
 package io.troupe.lease;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The participant over the real store. */
+/** Tests the Lease entity on a real store. */
 final class LeaseEntityTest {
   private static final Duration LIMIT = Duration.ofSeconds(15);
   private static final CellId CELL = new CellId("cell");

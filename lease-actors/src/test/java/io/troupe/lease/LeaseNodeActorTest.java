@@ -80,7 +80,7 @@ final class LeaseNodeActorTest {
                   SETTINGS,
                   new Peers(n),
                   Clock.systemUTC(),
-                  // Who began so long ago is mute no more.
+                  // An early start time skips the mute period.
                   () -> Instant.now().minus(Duration.ofHours(1)),
                   n.uuid()::hashCode)));
     }

@@ -43,12 +43,15 @@ import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.jspecify.annotations.Nullable;
 
-/** The role mrc: hosts Volume and File entities, and keeps partitions together with other nodes. */
+/**
+ * The MRC role: hosts the Volume and File entities and this node's members of replicated
+ * partitions.
+ */
 public final class MrcRole {
-  /** Threads of their own: they read the LSM tree, which may have to wait for the disk. */
+  /** The entities have their own threads, because reads of the LSM tree may block on the disk. */
   private static final String DISPATCHER = "troupe.dispatchers.metadata";
 
-  /** {@link Seats} has the limit. */
+  /** Volumes are not passivated to admit others; {@link Seats} limits their number instead. */
   private static final int NEVER_PUSHED_OUT = Integer.MAX_VALUE;
 
   private final ActorSystem<?> system;
@@ -61,7 +64,7 @@ public final class MrcRole {
   private final PartitionGroups joined = new PartitionGroups();
   private final Seats seats;
 
-  /** {@link #started} has to follow once the entities can be reached. */
+  /** Creates the role. Call {@link #started} once the entities are reachable. */
   public MrcRole(ActorSystem<?> system) {
     this.system = system;
     this.settings = VolumeSettings.of(system.settings().config().getConfig("troupe"));
@@ -78,7 +81,7 @@ public final class MrcRole {
             });
   }
 
-  /** What to host. */
+  /** Returns the entity types that this role hosts. */
   public List<Hosting<?>> hostings() {
     return List.of(
         new Hosting<>(
@@ -95,13 +98,13 @@ public final class MrcRole {
             DISPATCHER));
   }
 
-  /** From now on the node takes part in the groups of its partitions. */
+  /** Starts participating in the groups of this node's partitions. */
   public void started(Entities all, Groups groups) {
     entities.set(all);
     LsmStores stores = LsmStores.get(system);
     stores.addRoute(joined::routeOf);
     system.systemActorOf(
-        // One partition whose records cannot be read must not be the end of all.
+        // One partition with unreadable records must not stop the others.
         Behaviors.supervise(
                 Memberships.create(
                     registry,

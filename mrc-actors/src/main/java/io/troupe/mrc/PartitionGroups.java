@@ -12,17 +12,17 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The replicated partitions that this node takes part in. One map tells both whether an entity may
- * act and where to what it persists goes: none can be right without the other. Thread-safe.
+ * The groups of the replicated partitions that this node is a member of. One map determines both
+ * whether an entity may act and where its writes go, so that the two always agree. Thread-safe.
  */
 final class PartitionGroups {
   /**
-   * By the partition as text, as it stands in persistence ids. Empty: it has a log, and this node
-   * does not take part in that now.
+   * Keyed by the partition's text form, as in persistence ids. An empty value means that the
+   * partition has a log in which this node does not currently participate.
    */
   private final Map<String, Optional<Group>> groups = new ConcurrentHashMap<>();
 
-  /** The partition has a log from now on: nobody here changes anything past that. */
+  /** Records that the partition has a log, and refuses local writes that would bypass it. */
   void close(PartitionId partition) {
     groups.put(partition.toString(), Optional.empty());
   }
@@ -31,7 +31,7 @@ final class PartitionGroups {
     groups.put(partition.toString(), Optional.of(group));
   }
 
-  /** This node has nothing to do with the partition any more. */
+  /** Forgets a partition that this node has left. */
   void remove(PartitionId partition) {
     groups.remove(partition.toString());
   }
@@ -41,7 +41,7 @@ final class PartitionGroups {
     return groups.containsKey(partition.toString());
   }
 
-  /** The partitions that have a log, as far as this node has anything to do with them. */
+  /** Returns this node's partitions that have a log. */
   List<PartitionId> all() {
     return groups.keySet().stream().map(PartitionId::of).toList();
   }
@@ -50,7 +50,7 @@ final class PartitionGroups {
     return groups.getOrDefault(partition.toString(), Optional.empty());
   }
 
-  /** NONE until the node takes part. */
+  /** Returns NONE until the node has joined the group. */
   Mastership mastership(PartitionId partition) {
     return group(partition).map(Group::mastership).orElse(Mastership.NONE);
   }
@@ -59,22 +59,24 @@ final class PartitionGroups {
     group(partition).ifPresent(Group::stepDown);
   }
 
-  /** Whether another node may serve in a moment, since this one lacks what it should have. */
+  /**
+   * Asks another member to take over because this one lacks records; true if one may do so shortly.
+   */
   boolean handsOver(PartitionId partition) {
     return group(partition).map(Group::handsOver).orElse(false);
   }
 
-  /** Whether those who keep a partition take what needs room. */
+  /** Whether the group accepts writes that need disk space. */
   boolean hasRoom(PartitionId partition) {
     return group(partition).map(Group::hasRoom).orElse(true);
   }
 
-  /** Whether a member that has room is about to take over from this one, which has none. */
+  /** Whether this member's disk is full and a member with free space is about to take over. */
   boolean getsRoom(PartitionId partition) {
     return group(partition).map(Group::getsRoom).orElse(false);
   }
 
-  /** Where what an entity persists goes. */
+  /** Returns the route of an entity's writes, or empty if they go directly to the local store. */
   Optional<CommitRoute> routeOf(String persistenceId) {
     String partition = PersistenceIds.partitionOf(persistenceId);
     Optional<Group> known = groups.get(partition);

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Everything in a store that belongs to a partition: its part of the namespace, and what its Volume
- * and the Files of it persist.
+ * The key ranges that a partition owns in a store: its part of the namespace, and the persistent
+ * state of its Volume and File entities.
  */
 public final class PartitionRanges {
-  /** Snapshots count ranges: tables that came later follow all that there was. */
+  /** Snapshots identify ranges by position, so newer tables must follow all the original ranges. */
   private static final Set<Table> FIRST = EnumSet.range(Table.INODE, Table.HEAD);
 
   private PartitionRanges() {}
@@ -29,7 +29,7 @@ public final class PartitionRanges {
       owned.add(new GroupRanges.Owned(table.index(), records));
     }
     owned.addAll(PersistenceRanges.ofId(PersistenceIds.ofVolume(partition)));
-    // The second bar ends the partition's number: 1 is not the beginning of 10.
+    // The second bar terminates the partition number, so that the prefix of 1 does not match 10.
     owned.addAll(PersistenceRanges.ofPrefix(PersistenceIds.prefixOfFiles(partition)));
     for (Table table : EnumSet.complementOf(EnumSet.copyOf(FIRST))) {
       owned.add(new GroupRanges.Owned(table.index(), records));

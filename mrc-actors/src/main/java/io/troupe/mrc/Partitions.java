@@ -18,7 +18,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The partitions of volumes as groups of nodes that keep them. */
+/** Presents the partitions of all volumes to {@link Memberships} as replicated groups. */
 record Partitions(NodeId self, Entities entities, PartitionGroups joined, LsmStores stores)
     implements Memberships.Content {
   @Override
@@ -51,7 +51,7 @@ record Partitions(NodeId self, Entities entities, PartitionGroups joined, LsmSto
     return PartitionRanges.of(partition);
   }
 
-  /** Where that cannot be read something is there, and the other partitions are looked at, too. */
+  /** An unreadable partition counts as present, so that the other partitions are still checked. */
   @Override
   public boolean isRemoved(PartitionId partition) {
     try {
@@ -65,7 +65,7 @@ record Partitions(NodeId self, Entities entities, PartitionGroups joined, LsmSto
   @Override
   public CompletionStage<?> close(PartitionId partition) {
     joined.close(partition);
-    changed(partition); // the Volume notices that it has ended
+    changed(partition); // makes the Volume notice that it must stop
     return stores.settled();
   }
 
@@ -75,8 +75,8 @@ record Partitions(NodeId self, Entities entities, PartitionGroups joined, LsmSto
   }
 
   /**
-   * Said again: the first time it may be the Volume of an epoch before that hears it, which ends
-   * then, and what comes while it does is lost.
+   * Wakes the Volume. This is repeated, because the first message may reach the Volume of an
+   * earlier epoch, which stops and loses the messages that arrive meanwhile.
    */
   @Override
   public void changed(PartitionId partition) {

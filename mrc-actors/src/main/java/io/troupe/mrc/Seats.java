@@ -16,9 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many partitions a node serves at a time. Who comes when all seats are taken is refused: to
- * take another one out of memory for it, which clients use, too, would have all of them begin anew
- * again and again.
+ * Limits the number of partitions that a node serves at a time. Further partitions are refused,
+ * because passivating one that is in use would make all of them restart continually.
  */
 final class Seats {
   private static final Logger LOG = LoggerFactory.getLogger(Seats.class);
@@ -33,7 +32,10 @@ final class Seats {
     this.limit = limit;
   }
 
-  /** Has one from its start to its end, if there is one. */
+  /**
+   * Wraps a Volume so that it occupies a slot while it runs, or refuses requests if no slot is
+   * free.
+   */
   Behavior<VolumeCommand> seat(PartitionId partition, Behavior<VolumeCommand> volume) {
     return Behaviors.setup(
         context -> {
@@ -52,7 +54,7 @@ final class Seats {
         });
   }
 
-  /** Clients ask again and again. */
+  /** Logs a rate-limited warning, since clients keep retrying. */
   private void warn(PartitionId partition) {
     long now = System.nanoTime();
     long last = warned.get();
@@ -70,7 +72,7 @@ final class Seats {
       super(VolumeCommand.class);
     }
 
-    /** One that cannot begin, since the disk fails, hears of no end. */
+    /** Frees the slot if the start fails, for example on a disk error: no PostStop follows then. */
     @Override
     public Behavior<VolumeCommand> aroundStart(
         TypedActorContext<VolumeCommand> context, PreStartTarget<VolumeCommand> volume) {

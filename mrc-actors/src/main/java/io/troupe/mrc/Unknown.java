@@ -8,7 +8,10 @@ import io.troupe.actors.volume.VolumeCommand;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Of volumes that this node has not heard of: so new that it will in a moment, or gone. */
+/**
+ * Entity behaviors that refuse requests for a volume missing from this node's view, which is either
+ * just created or removed.
+ */
 final class Unknown {
   private Unknown() {}
 

@@ -12,14 +12,14 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
 
-/** All entities around the one under test: probes, which see what they are sent. */
+/** Test probes that stand in for the peers of the entity under test. */
 public final class Around {
   private final TestNode node;
   public final TestProbe<VolumeCommand> volume;
   public final TestProbe<FileCommand> file;
   public final TestProbe<LeaseCommand> lease;
 
-  /** With the ids: OSD and file. */
+  /** Receives envelopes, whose entity ids name the OSD and the file. */
   public final TestProbe<ShardingEnvelope<ReplicaCommand>> replicas;
 
   public Around(TestNode node) {
@@ -30,12 +30,12 @@ public final class Around {
     this.replicas = node.probe();
   }
 
-  /** The way to the probes. */
+  /** Returns a router that delivers to the probes. */
   public Entities entities() {
     return entities(volume.ref());
   }
 
-  /** The way to that Volume, and to probes for the rest. */
+  /** Returns a router that delivers to the given Volume, and otherwise to the probes. */
   public Entities entities(ActorRef<VolumeCommand> realVolume) {
     return Entities.over(
         node.system(),

@@ -63,7 +63,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A Volume over a real group, whose batches may be late on their way to the group's log. */
+/** Tests a Volume over a real group, with batches that are delayed on their way to the log. */
 final class LateCommitTest {
   private static final String CLUSTER =
       """
@@ -95,10 +95,10 @@ final class LateCommitTest {
   private volatile boolean full;
   private volatile boolean alone;
 
-  /** Of the lease of a Volume without a log. */
+  /** The lease epoch of the unreplicated Volume. */
   private volatile long soleEpoch;
 
-  /** What the next batch has to wait for on its way to its route. */
+  /** Delays the next batch before its route is looked up. */
   private volatile Pause pause = Pause.none();
 
   private record Pause(CountDownLatch reached, CountDownLatch over) {
@@ -149,7 +149,7 @@ final class LateCommitTest {
     node.close();
   }
 
-  /** The node's store, on a disk that may be nearly full for the group. */
+  /** The node's store, which the test can make appear full to the group. */
   private final class Filling implements GroupStore {
     private final GroupStore store = GroupStore.of(node.store());
 
@@ -191,7 +191,9 @@ final class LateCommitTest {
     return joined.routeOf(id);
   }
 
-  /** The lease of the group, which nobody else wants: whoever asks has it, each time anew. */
+  /**
+   * Returns a stub for the group's uncontended lease, which grants every request under a new epoch.
+   */
   private ActorRef<ShardingEnvelope<LeaseCommand>> lease() {
     AtomicLong epoch = new AtomicLong();
     return node.kit()
@@ -298,7 +300,7 @@ final class LateCommitTest {
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.ENOENT));
   }
 
-  /** The numbers of leases and of logs are no others, but mean something else. */
+  /** Lease epochs and log epochs are unrelated, but can have the same number. */
   @Test
   void aBatchFromBeforeTheLogIsNotWrittenUnderAnEpochOfTheSameNumber() throws Exception {
     serves(Epoch.NONE);
@@ -340,7 +342,7 @@ final class LateCommitTest {
     full = true;
     late.over().countDown();
 
-    failed(Errno.EAGAIN, created.receiveMessage(TestNode.LIMIT)); // asks again, and is told why
+    failed(Errno.EAGAIN, created.receiveMessage(TestNode.LIMIT)); // the retry learns the cause
     failed(Errno.ENOSPC, create(volume, "a").receiveMessage(TestNode.LIMIT));
     failed(Errno.ENOENT, lookup(volume, "a"));
     full = false;
@@ -360,7 +362,7 @@ final class LateCommitTest {
         .isInstanceOfSatisfying(Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(errno));
   }
 
-  /** Else whatever this node writes for the partition later would wait behind it for ever. */
+  /** Otherwise this node's later writes to the partition would wait forever behind the proposal. */
   @Test
   void whatIsProposedToAMemberThatIsGoneFails() throws Exception {
     serves(Epoch.NONE);

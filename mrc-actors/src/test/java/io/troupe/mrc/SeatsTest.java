@@ -30,7 +30,7 @@ final class SeatsTest {
     kit.shutdownTestKit();
   }
 
-  /** One that answers until it is told to stop, or comes to harm. */
+  /** Spawns a stub Volume that replies until it is stopped or crashes on an unexpected command. */
   private ActorRef<VolumeCommand> volume() {
     Behavior<VolumeCommand> serving =
         Behaviors.receiveMessage(

@@ -27,14 +27,11 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/**
- * The ActorSystem of a node with the real persistence plugins over a directory. Its timers move
- * only when the test says so.
- */
+/** A node's ActorSystem with the real persistence plugins over a directory, and manual timers. */
 public final class TestNode implements AutoCloseable {
   public static final NodeId SELF = new NodeId(new UUID(1, 1));
 
-  /** For what has to happen: never waited for unless it does not. */
+  /** The timeout for expected events. Only a failing test waits this long. */
   public static final Duration LIMIT = Duration.ofSeconds(15);
 
   private final ActorTestKit kit;
@@ -50,7 +47,7 @@ public final class TestNode implements AutoCloseable {
     return start(directory, "");
   }
 
-  /** With more of the configuration than a small store. */
+  /** Starts a node with a small store and additional configuration. */
   public static TestNode start(Path directory, String more) {
     Config small =
         ConfigFactory.parseString(
@@ -90,7 +87,7 @@ public final class TestNode implements AutoCloseable {
     kit.stop(actor, LIMIT);
   }
 
-  /** What the registry shows: these OSDs online, and no others known. */
+  /** Publishes a view with only these OSDs, all online. */
   public void online(OsdId... osds) {
     List<ServiceStatus> services =
         Arrays.stream(osds)
@@ -110,7 +107,7 @@ public final class TestNode implements AutoCloseable {
     show(services);
   }
 
-  /** The same of an OSD that is lost for good, and no others. */
+  /** Publishes a view with only this OSD, decommissioned. */
   public void givenUp(OsdId osd) {
     ServiceRecord before =
         new ServiceRecord(
@@ -118,7 +115,7 @@ public final class TestNode implements AutoCloseable {
     show(List.of(new ServiceStatus(before.givenUp(), false, 0)));
   }
 
-  /** The same OSDs in a cluster that has come to the newest protocol. */
+  /** Publishes a view with the current OSDs and the newest protocol number. */
   public void upgraded() {
     Registry registry = Registry.get(kit.system());
     registry.publish(
@@ -130,7 +127,7 @@ public final class TestNode implements AutoCloseable {
             Protocol.NEWEST));
   }
 
-  /** The registry shows the same OSDs, and that volume. */
+  /** Publishes a view with the current OSDs and this volume. */
   public void show(VolumeRecord volume) {
     Registry registry = Registry.get(kit.system());
     registry.publish(

@@ -13,7 +13,7 @@ import javax.net.ssl.TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The entry point of the one binary. */
+/** The entry point of the {@code troupe} executable. */
 public final class Main {
   private Main() {}
 
@@ -28,7 +28,7 @@ public final class Main {
     if (args.length > 0 && args[0].equals("mount")) {
       Thread.ofPlatform().daemon().name("load-client").start(Main::loadClient);
     }
-    // One thread sets logging up, before many begin to log.
+    // Initialize logging on this thread, before several threads begin to log.
     Logger log = LoggerFactory.getLogger(Main.class);
     Thread.setDefaultUncaughtExceptionHandler((thread, why) -> ended(log, thread, why));
     System.exit(TroupeCommand.run(args));
@@ -58,9 +58,9 @@ public final class Main {
   }
 
   /**
-   * A process without one of its threads would go on as a member that does half of its work. After
-   * an Error, such as a lack of memory, an orderly stop may never end; what was acknowledged is on
-   * the disk.
+   * Halts the JVM after an {@link Error}, and logs other exceptions. A node that lost a thread
+   * would stay in the cluster but do only part of its work. After an error such as out of memory, a
+   * clean shutdown may never finish; acknowledged data is already on disk.
    */
   private static void ended(Logger log, Thread thread, Throwable why) {
     if (why instanceof Error) {

@@ -1,4 +1,4 @@
-/** The one binary: command line, configuration, roles. */
+/** The {@code troupe} executable: its command line, its configuration and the node roles. */
 @NullMarked
 package io.troupe.node;
 

@@ -19,7 +19,10 @@ import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.Behavior;
 
-/** Measures the reads, writes and syncs of clients. Replication, healing and moves add no bytes. */
+/**
+ * Measures the reads, writes and syncs of clients. Replication, recovery and migration traffic is
+ * not counted.
+ */
 final class DataMeter {
   private final ClientActivity activity;
 

@@ -65,15 +65,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The role osd: the object store, Replica entities over it, and the server of object streams. */
+/** The OSD role of a node: the object store, its Replica entities, and the object stream server. */
 public final class OsdRole implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OsdRole.class);
   private static final String DISPATCHER = "troupe.dispatchers.disk";
 
-  /** Less than the phase of the shutdown has, in application.conf. */
+  /** Shorter than the timeout of the shutdown phase in application.conf. */
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(9);
 
-  /** Who is left to be cleared is woken so often. */
+  /** How often the entities of files with a pending purge or migration are woken. */
   private static final Duration WAKE_INTERVAL = Duration.ofSeconds(10);
 
   private static final long LOGGED_BY_A_USE = 4096;
@@ -96,7 +96,7 @@ public final class OsdRole implements AutoCloseable {
   private @Nullable ObjectStreamServer server;
   private volatile @Nullable OsdSets sets;
 
-  /** When that was looked at last. */
+  /** Whether this OSD was draining at the previous check. */
   private volatile boolean drained;
 
   private volatile @Nullable Emptying emptying;
@@ -125,8 +125,8 @@ public final class OsdRole implements AutoCloseable {
   }
 
   /**
-   * Opens the object store under the directory; its index is in the node's LSM store. It closes
-   * with the ActorSystem: behind the entities, which still sync, and before the LSM store.
+   * Opens the object store in the given directory; its index is in the node's LSM store. The store
+   * closes with the ActorSystem: after the entities, which still sync, and before the LSM store.
    */
   public static OsdRole open(ActorSystem<?> system, Path objects, OsdId osd) throws IOException {
     OsdSettings settings = OsdSettings.of(system.settings().config().getConfig("troupe.osd"));
@@ -172,12 +172,15 @@ public final class OsdRole implements AutoCloseable {
         DISPATCHER);
   }
 
-  /** From now on that is given the ranges which clients want copied into a file; does not block. */
+  /** Sets the handler of server-side copy requests. The handler must not block. */
   public void copiesBy(BiConsumer<FileId, ReplicaCommand.CopyRange> client) {
     copier = Optional.of(client);
   }
 
-  /** Stands in front of an entity: a copy is the work of a client, which writes to that. */
+  /**
+   * Diverts server-side copies from the entity to an internal client, which then writes to the
+   * entity.
+   */
   private final class ToCopier extends BehaviorInterceptor<ReplicaCommand, ReplicaCommand> {
     private final FileId file;
 
@@ -217,7 +220,7 @@ public final class OsdRole implements AutoCloseable {
         Optional.of(new ReplicaEntity.Place(id.osd(), id.file(), elsewhere, openedAt)));
   }
 
-  /** From now on the node takes part in the sets that it is a member of. */
+  /** Starts this node's participation in its replica sets. */
   public void started(Entities entities, Groups groups, StreamSettings streams) {
     Registry registry = Registry.get(system);
     store.ranking().tellWhen(() -> registry.view().protocol() >= Protocol.REWRITES);
@@ -245,7 +248,7 @@ public final class OsdRole implements AutoCloseable {
     }
     sets = all;
     system.systemActorOf(
-        // One set whose records cannot be read must not be the end of all.
+        // One set with unreadable records must not stop the others.
         Behaviors.supervise(
                 Memberships.create(registry, entities, groups, all, settings.leaseDuration()))
             .onFailure(SupervisorStrategy.resume()),
@@ -254,8 +257,8 @@ public final class OsdRole implements AutoCloseable {
   }
 
   /**
-   * What clients write by way of other OSDs shows in the log. By its bytes: a set that waits for a
-   * newcomer commits nothing several times a second.
+   * Detects client writes through other OSDs from the growth of the log. It counts bytes, not
+   * commits, because a set that waits for a new member makes several empty commits a second.
    */
   private HealingPace healingPace() {
     Store records = LsmStores.get(system).store();
@@ -266,7 +269,7 @@ public final class OsdRole implements AutoCloseable {
         System.nanoTime());
   }
 
-  /** Begins to take object requests in; they go to the Replica entities. */
+  /** Starts to accept object requests and to dispatch them to the Replica entities. */
   public StreamEndpoint serve(Entities entities, StreamSettings streams, String host) {
     return serve(
         entities,
@@ -275,7 +278,10 @@ public final class OsdRole implements AutoCloseable {
         (signer, number) -> CompletableFuture.completedFuture(Result.failed(Errno.ENOENT)));
   }
 
-  /** The same where guests come. */
+  /**
+   * Starts to accept object requests, with the secrets that verify the capabilities of untrusted
+   * clients.
+   */
   public StreamEndpoint serve(
       Entities entities, StreamSettings streams, String host, Capabilities.Secrets secrets) {
     Capabilities capabilities =
@@ -337,8 +343,8 @@ public final class OsdRole implements AutoCloseable {
   }
 
   /**
-   * Bytes of content that no other OSD has; empty while that is not known yet. While it drains at
-   * least 1 as long as any file has its place here.
+   * Returns the bytes of data that no other OSD has, or empty if they are not counted yet. During a
+   * drain the result is at least 1 while any file is still placed here.
    */
   public Optional<Long> onlyHere() {
     Emptying moves = emptying;
@@ -346,13 +352,16 @@ public final class OsdRole implements AutoCloseable {
     return moves == null || moves.isDone() || !drains() ? bytes : bytes.map(b -> Math.max(1, b));
   }
 
-  /** Why nothing of that goes to other OSDs though this one drains. */
+  /** Returns why a drain cannot migrate any of the remaining data. */
   public Optional<String> whyItStays() {
     Emptying moves = emptying;
     return moves == null ? Optional.empty() : moves.stays();
   }
 
-  /** So many files have it; told while the OSD drains, for who waits until it has none. */
+  /**
+   * Returns the number of files with unreplicated data here. Counted only during a drain, to show
+   * its progress.
+   */
   public Optional<Long> filesOnlyHere() {
     return store.files();
   }
@@ -365,7 +374,7 @@ public final class OsdRole implements AutoCloseable {
         .isPresent();
   }
 
-  /** Begins one interval late: by then the MRCs know, too, that it is to get no new files. */
+  /** Starts a drain one interval late, so that the MRCs have stopped placing new files here. */
   private void drain() {
     boolean now = drains();
     store.countFiles(now && drained);
@@ -378,12 +387,12 @@ public final class OsdRole implements AutoCloseable {
     drained = now;
   }
 
-  /** How many reads it has answered for OSDs that serve the content. */
+  /** Returns the number of reads that masters have redirected to this OSD. */
   public long readsForOthers() {
     return sharing.forOthers();
   }
 
-  /** What was found of all that is stored here. */
+  /** Returns the scrub results for all data on this OSD. */
   public Scrubber.Found found() {
     return scrubber.found();
   }
@@ -393,7 +402,7 @@ public final class OsdRole implements AutoCloseable {
     return Optional.ofNullable(sets).flatMap(OsdSets::storageFault);
   }
 
-  /** Stops taking requests; the entities are still there to sync what they hold. */
+  /** Stops accepting requests. The entities keep running, so that they can sync their data. */
   public void stopServing() {
     Emptying moves = emptying;
     if (moves != null) {
@@ -408,7 +417,7 @@ public final class OsdRole implements AutoCloseable {
     }
   }
 
-  /** Waits for the entities, which are to stop now, and closes the store. Once. */
+  /** Waits for the entities to stop and closes the store. Idempotent. */
   @Override
   public void close() {
     stopServing();

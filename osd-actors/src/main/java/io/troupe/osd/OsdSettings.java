@@ -4,20 +4,19 @@ import com.typesafe.config.Config;
 import java.time.Duration;
 
 /**
- * Of the OSD.
+ * The OSD's configuration.
  *
  * @param segmentBytes size of a segment file
- * @param reserveBytes free disk space that is kept for everything but data
- * @param blockMapCacheBytes memory for where the blocks of unchanged objects lie, of all files
- * @param syncInterval at the latest so long after a write it is made durable, asked or not
- * @param maxDirtyObjects changed objects of one file that begin a sync
- * @param maxActive Replica entities alive at a time
- * @param leaseDuration of the one that serves a set
- * @param scrubInterval in which everything is read once; zero: never
- * @param sharesReads whether readers of what several OSDs have are sent to others than the one that
- *     serves it
- * @param healBytesPerSecond at most, of what it copies to members that lack something
- * @param healSharePercent of the time that this takes while clients use the OSD
+ * @param reserveBytes free disk space that file data may not use
+ * @param blockMapCacheBytes cache size for the block maps of clean objects, shared by all files
+ * @param syncInterval maximum time until a write is synced, even without a request
+ * @param maxDirtyObjects number of dirty objects in one file that triggers a sync
+ * @param maxActive maximum number of running Replica entities
+ * @param leaseDuration duration of the lease of a set's master
+ * @param scrubInterval period in which all data is read once; zero disables scrubbing
+ * @param sharesReads whether a master may redirect reads to other replicas
+ * @param healBytesPerSecond rate limit of recovery
+ * @param healSharePercent share of the time that recovery may take while clients use the OSD
  */
 public record OsdSettings(
     long segmentBytes,
@@ -64,7 +63,7 @@ public record OsdSettings(
     }
   }
 
-  /** Of who reads nothing that nobody asks for. */
+  /** Creates settings without scrubbing and without a recovery throttle. */
   public OsdSettings(
       long segmentBytes,
       long reserveBytes,
@@ -106,7 +105,7 @@ public record OsdSettings(
         c.getInt("heal-share"));
   }
 
-  /** The same with another number of those. */
+  /** Returns a copy whose limit of dirty objects is at most the given number. */
   public OsdSettings withMaxDirtyObjects(int objects) {
     return new OsdSettings(
         segmentBytes,

@@ -31,12 +31,12 @@ import org.apache.pekko.cluster.Cluster;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A process as a member of the cluster. */
+/** Starts and stops a process as a cluster member, and converts node addresses. */
 public final class ClusterNode {
-  /** Of the ActorSystem; all members and outside clients have the same. */
+  /** The ActorSystem name, shared by all members and external clients. */
   public static final String SYSTEM = "troupe";
 
-  /** Of a node that was told no other; application.conf has the same. */
+  /** The default port, as in application.conf. */
   public static final int PORT = 2551;
 
   private static final int MAX_PORT = 65_535;
@@ -49,10 +49,10 @@ public final class ClusterNode {
   private ClusterNode() {}
 
   /**
-   * Starts the ActorSystem and joins.
+   * Starts the ActorSystem and joins the cluster.
    *
-   * @throws IllegalStateException if it is no member after the time; the ActorSystem is terminated
-   *     then
+   * @throws IllegalStateException if the node has not joined within the limit; the ActorSystem is
+   *     then terminated
    */
   public static ActorSystem<SpawnProtocol.Command> start(ClusterSettings s, Duration limit)
       throws InterruptedException {
@@ -60,9 +60,9 @@ public final class ClusterNode {
   }
 
   /**
-   * The same.
+   * Starts the ActorSystem, runs a callback, and joins the cluster.
    *
-   * @param first what has to go well before others hear of this node; what it throws ends the
+   * @param first must succeed before other nodes see this one; an exception terminates the
    *     ActorSystem
    */
   public static ActorSystem<SpawnProtocol.Command> start(
@@ -71,7 +71,7 @@ public final class ClusterNode {
     return start(s, Security.NONE, limit, first);
   }
 
-  /** The same of a node that has a key. */
+  /** Starts a node that has a key, and joins the cluster. */
   public static ActorSystem<SpawnProtocol.Command> start(
       ClusterSettings s, Security security, Duration limit, Consumer<ActorSystem<?>> first)
       throws InterruptedException {
@@ -104,7 +104,8 @@ public final class ClusterNode {
       return system;
     } finally {
       if (!joined) {
-        // Whoever was interrupted must not wait again; the system ends by itself.
+        // Do not wait, since the thread may have been interrupted. The system terminates
+        // asynchronously.
         system.terminate();
       }
     }
@@ -140,8 +141,8 @@ public final class ClusterNode {
    */
   public static boolean stop(ActorSystem<?> system, Duration limit) throws InterruptedException {
     Cluster cluster = Cluster.get(system.classicSystem());
-    // The others have to know before the regions hand their shards back: what they sent meanwhile
-    // would wait with them, and be carried out when this node is back.
+    // Peers must learn of the leave before the regions hand off their shards. Otherwise they would
+    // buffer messages and deliver them when this node returns.
     cluster.leave(cluster.selfAddress());
     boolean ended = hasEnded(system, min(ANNOUNCE, limit));
     if (!ended) {
@@ -168,7 +169,7 @@ public final class ClusterNode {
     }
   }
 
-  /** Throws {@link IllegalArgumentException} for what is not {@code host:port}. */
+  /** Parses {@code host:port}, or throws {@link IllegalArgumentException}. */
   public static Address address(String hostPort) {
     int colon = hostPort.lastIndexOf(':');
     String host = hostPort.substring(0, Math.max(0, colon));
@@ -182,9 +183,9 @@ public final class ClusterNode {
   }
 
   /**
-   * What people write, as {@code host:port}: with {@link #PORT} where they name none.
+   * Normalizes user input to {@code host:port}, with {@link #PORT} as the default.
    *
-   * @throws IllegalArgumentException for what is no address
+   * @throws IllegalArgumentException if the input is not an address
    */
   public static String hostPort(String node) {
     boolean hasPort = node.lastIndexOf(':') > node.lastIndexOf(']');
@@ -194,14 +195,14 @@ public final class ClusterNode {
   }
 
   /**
-   * The address of this machine by which others reach it, who are reached through one of these
-   * nodes; 127.0.0.1 where there is none, or no way to them.
+   * The local address that routes to one of the given nodes, or 127.0.0.1 if there is no such
+   * route.
    */
   public static String hostTowards(Collection<String> nodes) {
     for (String node : nodes) {
       InetSocketAddress other = socket(node);
       if (!other.isUnresolved()) {
-        // Sends nothing: the system only says which way it would take.
+        // Connecting a datagram socket sends nothing; the kernel only selects a route.
         try (DatagramSocket s = new DatagramSocket()) {
           s.connect(other);
           String host = s.getLocalAddress().getHostAddress().replaceFirst("%.*", "");
@@ -224,7 +225,7 @@ public final class ClusterNode {
     return member.hostPort().replaceFirst("^.*@", "");
   }
 
-  /** Where {@code host:port} is; looks the name up, which may take a while. */
+  /** Resolves {@code host:port}. May block for the name lookup. */
   public static InetSocketAddress socket(String hostPort) {
     Address a = address(hostPort);
     return new InetSocketAddress(a.getHost().orElseThrow(), a.getPort().orElseThrow());

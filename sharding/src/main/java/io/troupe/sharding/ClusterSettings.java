@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * How a process becomes a member.
+ * The settings with which a process joins a cluster.
  *
- * @param host address that the others reach it by
- * @param port 0 for a free one
- * @param seeds {@code host:port} of nodes to join through; empty: it begins a cluster of its own
- * @param rejoin {@code host:port} of nodes that were members when this one last ran; their cluster
- *     is joined if one of them answers
- * @param memory which cluster that was
+ * @param host the address at which other nodes reach it
+ * @param port 0 for any free port
+ * @param seeds {@code host:port} of nodes to join through; empty to bootstrap a cluster
+ * @param rejoin {@code host:port} of the members when this node last ran; their cluster is joined
+ *     if one answers
+ * @param memory the persisted identity of that cluster
  */
 public record ClusterSettings(
     String host,
@@ -32,7 +32,7 @@ public record ClusterSettings(
     rejoin = List.copyOf(rejoin);
   }
 
-  /** Of a node that remembers no cluster. */
+  /** Creates settings for a node without a persisted cluster identity. */
   public ClusterSettings(
       String host,
       int port,

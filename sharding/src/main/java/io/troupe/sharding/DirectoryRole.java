@@ -19,11 +19,11 @@ import java.util.function.BiConsumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
 
-/** The role dir: hosts the one Directory entity, or one of those of which one at a time serves. */
+/** The node role {@code dir}: hosts the DIR entity, either alone or as one replica of the DIR. */
 public final class DirectoryRole {
   /**
-   * The first time it may be the Directory of an epoch before that hears that it may serve, which
-   * ends then, and what comes while it does is lost.
+   * The start signal is repeated after this delay. The first may reach the previous epoch's entity,
+   * which then stops and loses messages meanwhile.
    */
   private static final Duration REMIND = Duration.ofSeconds(1);
 
@@ -31,7 +31,7 @@ public final class DirectoryRole {
   private final Optional<DirectoryGroup> group;
   private final AtomicReference<@Nullable Entities> entities = new AtomicReference<>();
 
-  /** Before anything is hosted. */
+  /** Creates the role before any entity is hosted. */
   public DirectoryRole(ActorSystem<?> system) {
     this.system = system;
     int replicas = DirectoryReplicas.of(system.settings().config());
@@ -39,12 +39,12 @@ public final class DirectoryRole {
         replicas > 1 ? Optional.of(new DirectoryGroup(system, replicas)) : Optional.empty();
   }
 
-  /** Whether other nodes keep the directory, too. */
+  /** Whether the DIR is replicated across several nodes. */
   public boolean isReplicated() {
     return group.isPresent();
   }
 
-  /** What to host; {@link #started} has to follow once the entities can be reached. */
+  /** The entity type to host. Call {@link #started} once the entities are reachable. */
   public Hosting<DirectoryCommand> hosting() {
     return new Hosting<>(
         EntityTypes.DIRECTORY,
@@ -68,17 +68,17 @@ public final class DirectoryRole {
         "");
   }
 
-  /** From now on the entity does what concerns others. */
+  /** Lets the DIR entity send messages to other entities. */
   public void started(Entities all) {
     entities.set(all);
   }
 
   /**
-   * Takes part in the directory's group while this node is one of those that keep it.
+   * Participates in the DIR's group while this node is a member.
    *
-   * @return done when it does, the first time when all the nodes are there, or when it is known
-   *     that the directory is on others; fails with an {@link IllegalStateException} where this
-   *     node cannot keep it
+   * @return completes once the node participates, which at bootstrap needs all members, or knows
+   *     that the DIR is on other nodes; fails with an {@link IllegalStateException} if this node
+   *     cannot be a member
    */
   public CompletionStage<Done> takePart(Entities all, Groups groups) {
     NodeId self = Registry.get(system).self();
@@ -94,7 +94,8 @@ public final class DirectoryRole {
             })
         .thenApply(
             part -> {
-              // The shard is placed while whoever places it is there; later it stays where it is.
+              // Allocate the shard now, while the shard coordinator is available. It never moves
+              // afterwards.
               begin.run();
               return part;
             });

@@ -64,13 +64,13 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 
 /**
- * The way to every entity of the cluster. What is told to one whose owner is away is dropped, what
- * is asked of it fails at once with an {@link FsException} EIO: nothing is kept for an owner that
- * comes back after the sender gave up. An owner may also go while a message is on its way: who asks
- * needs a timeout. A message for a group whose master is not known waits briefly for a look-up.
+ * Routes messages to all entities of the cluster. If an entity's node is unreachable, a tell is
+ * dropped and an ask fails immediately with {@link FsException} EIO, so that nothing is delivered
+ * after the sender gave up. A node may also fail while a message is in flight, so asks need a
+ * timeout. A message for a group with an unknown master waits briefly for a look-up.
  */
 public final class Entities {
-  /** How often the DIR is asked about volumes that it has not told of. */
+  /** The minimum interval between view refreshes caused by unknown volumes. */
   private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
 
   /** How long a request waits for the master of a group to be found. */
@@ -86,7 +86,7 @@ public final class Entities {
   private final ActorSystem<?> system;
   private final Registry registry;
 
-  /** Empty where everything counts as present. */
+  /** Empty if all nodes count as reachable. */
   private final Optional<Presence> presence;
 
   private final AtomicLong askedForNewer = new AtomicLong(System.nanoTime() - LOOK_AGAIN.toNanos());
@@ -112,11 +112,12 @@ public final class Entities {
   }
 
   /**
-   * Starts what this node hosts, proxies for the rest, and its registration with the DIR. Lease
-   * entities run on every node and need no hosting of the caller.
+   * Starts the hosted entity types, proxies for the others, and the heartbeat to the DIR. Lease
+   * entities run on every node and are added automatically.
    *
-   * @param service the node as it is to be registered, read anew with every heartbeat
-   * @throws IllegalStateException if this node has role dir and another node has it already
+   * @param service supplies this node's record for each heartbeat
+   * @throws IllegalStateException if this node has role dir but cannot hold the cluster's DIR; see
+   *     {@link SecondDirectory}
    */
   public static Entities start(
       ActorSystem<?> system,
@@ -159,11 +160,10 @@ public final class Entities {
   }
 
   /**
-   * Entities that run as somebody else has arranged; this node hosts none and joins no cluster.
-   * Made for tests of one entity against others that do as the test says.
+   * Creates a router for tests against stub entities. It hosts nothing and joins no cluster.
    *
-   * @param regions take a {@link ShardingEnvelope} each, by type; one that is missing cannot be
-   *     reached
+   * @param regions the receiver of {@link ShardingEnvelope} messages for each type; missing types
+   *     are unreachable
    */
   public static Entities over(
       ActorSystem<?> system, NodeId self, Map<EntityTypeKey<?>, ActorRef<?>> regions) {
@@ -181,8 +181,8 @@ public final class Entities {
     Config config = system.settings().config().getConfig("troupe.lease");
     LeaseSettings settings = LeaseSettings.of(config);
     Clock clock = Clock.systemUTC();
-    // This node's earlier process had ended when the system began, since the data directory has one
-    // owner at a time. An actor that is restarted may have said something a moment ago.
+    // The previous process had exited when the system started, since a data directory has one owner
+    // at a time. A restarted actor, however, may have voted a moment ago.
     AtomicBoolean first = new AtomicBoolean(true);
     Supplier<Instant> began =
         () -> first.getAndSet(false) ? Instant.ofEpochMilli(system.startTime()) : clock.instant();
@@ -268,33 +268,33 @@ public final class Entities {
     return role.isPresent() ? entity.withRole(role.get().label()) : entity;
   }
 
-  /** Tells the Volume that serves the partition; lost where nobody is known to. */
+  /** Sends to the Volume that serves the partition; dropped if no master is known. */
   public void tell(PartitionId partition, VolumeCommand command) {
     whenKnown(
         () -> masterOf(partition),
         master -> master.ifPresent(node -> tell(node, partition, command)));
   }
 
-  /** Tells that node's Volume of the partition, which refuses unless it serves. */
+  /** Sends to a node's Volume entity, which refuses unless that node serves the partition. */
   public void tell(NodeId node, PartitionId partition, VolumeCommand command) {
     volumeAt(node)
         .ifPresent(v -> v.tell(new ShardingEnvelope<>(EntityIds.volume(partition, node), command)));
   }
 
-  /** Tells the File beside the Volume that serves the file's partition. */
+  /** Sends to the File entity on the master of the file's partition. */
   public void tell(FileId file, FileCommand command) {
     whenKnown(
         () -> masterOf(file.partition()),
         master -> master.ifPresent(node -> tell(node, file, command)));
   }
 
-  /** Tells that node's File, which refuses unless the Volume beside it serves. */
+  /** Sends to a node's File entity, which refuses unless that node serves the partition. */
   public void tell(NodeId node, FileId file, FileCommand command) {
     fileAt(node)
         .ifPresent(f -> f.tell(new ShardingEnvelope<>(EntityIds.file(file, node), command)));
   }
 
-  /** Tells a Replica; lost where nobody is known to have it. */
+  /** Sends to a Replica; dropped if no node is known to have it. */
   public void tell(OsdId osd, FileId file, ReplicaCommand command) {
     whenKnown(
         () -> nodeOf(osd),
@@ -311,12 +311,12 @@ public final class Entities {
     }
   }
 
-  /** Tells this node's own Replica, which refuses unless the node has the content. */
+  /** Sends to the local Replica, which refuses unless this node has the data. */
   public void tellHere(OsdId osd, FileId file, ReplicaCommand command) {
     send(EntityTypes.REPLICA, EntityIds.replica(osd, registry.self(), file), command);
   }
 
-  /** Tells this node's participant in a cell. */
+  /** Sends to the local Lease entity of a cell. */
   public void tellHere(CellId cell, LeaseCommand command) {
     tell(registry.self(), cell, command);
   }
@@ -327,26 +327,26 @@ public final class Entities {
     }
   }
 
-  /** Tells what has the live state of this node's leases, past regions, shards and disks. */
+  /** Sends directly to this node's lease actor, bypassing sharding and persistence. */
   public void tellLeases(LeaseNodeCommand command) {
     leaseNode.ifPresent(node -> node.tell(command));
   }
 
-  /** Tells the node that serves the directory; lost where none is known to. */
+  /** Sends to the DIR's master; dropped if none is known. */
   public void tell(DirectoryCommand command) {
     directory().ifPresent(node -> tell(node, command));
   }
 
-  /** Tells that node's Directory, which refuses unless it serves. */
+  /** Sends to a node's DIR entity, which refuses unless it is serving. */
   void tell(NodeId node, DirectoryCommand command) {
     at(node, EntityTypes.DIRECTORY, directories)
         .ifPresent(d -> d.tell(new ShardingEnvelope<>(EntityIds.directory(node), command)));
   }
 
   /**
-   * Asks the Volume that serves the partition; where it is not known which of several MRCs that is,
-   * when it is. Fails with a {@link java.util.concurrent.TimeoutException}, or an {@link
-   * FsException} where nobody was found.
+   * Asks the Volume that serves the partition, waiting for the master to be known if necessary.
+   * Fails with a {@link java.util.concurrent.TimeoutException}, or an {@link FsException} if no
+   * master is found.
    */
   public <R> CompletionStage<R> ask(
       PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit) {
@@ -391,7 +391,7 @@ public final class Entities {
     return ask(registry.self(), partition, command, limit);
   }
 
-  /** Asks the File beside the Volume that serves the file's partition, as that is found. */
+  /** Asks the File entity on the master of the file's partition, once that is known. */
   public <R> CompletionStage<R> ask(
       FileId file, Function<ActorRef<R>, FileCommand> command, Duration limit) {
     return ofMaster(
@@ -431,7 +431,7 @@ public final class Entities {
                 .orElseGet(() -> away("OSD " + osd)));
   }
 
-  /** Gives the question the result of {@link #whenKnown} and the rest of the limit. */
+  /** Sends the request with the result of {@link #whenKnown} and the remaining time. */
   private <R> CompletionStage<R> askWhenKnown(
       Supplier<Optional<NodeId>> lookUp,
       long waitNanos,
@@ -484,7 +484,7 @@ public final class Entities {
         .findFirst();
   }
 
-  /** Which node has the content of an OSD; of a set, which serves it, as far as that is known. */
+  /** The node of an OSD, or the master of a replica set if it is known. */
   public Optional<NodeId> nodeOf(OsdId osd) {
     if (!osd.isSet()) {
       return Optional.of(osd.node());
@@ -497,7 +497,7 @@ public final class Entities {
     return keepers.flatMap(k -> masters.of(GroupIds.of(log), k.keepers()));
   }
 
-  /** Asks the DIR; where another node is about to serve it, when that does. */
+  /** Asks the DIR, waiting for a new master during a failover. */
   public <R> CompletionStage<R> ask(
       Function<ActorRef<R>, DirectoryCommand> command, Duration limit) {
     return askWhenKnown(
@@ -516,19 +516,22 @@ public final class Entities {
         new FsException(Errno.EIO, who + " is not in the cluster now"));
   }
 
-  /** This node itself always is: while it leaves, too, its own parts need each other. */
+  /**
+   * Whether a node is reachable. The local node always is, since its components need each other
+   * even while it leaves.
+   */
   private boolean isPresent(NodeId node) {
     return presence.isEmpty() || presence.get().has(node) || node.equals(registry.self());
   }
 
-  /** Which node is to be asked about a partition; empty where that is not known now. */
+  /** The master of a partition; empty if currently unknown. */
   public Optional<NodeId> masterOf(PartitionId partition) {
     Optional<VolumeRecord> volume = registry.view().volume(partition.volume());
     if (presence.isEmpty() && volume.isEmpty()) {
       return Optional.of(registry.self());
     }
     if (volume.isEmpty()) {
-      // So new that only the DIR knows it, or gone.
+      // The volume was deleted, or is so new that only the DIR knows it.
       askForNewer();
       return Optional.empty();
     }
@@ -542,7 +545,7 @@ public final class Entities {
                     : Optional.of(p.members().getFirst()));
   }
 
-  /** Asks the DIR for news, without waiting, and not for each of many requests. */
+  /** Requests a newer view from the DIR. Asynchronous and rate-limited. */
   public void askForNewer() {
     long now = System.nanoTime();
     long last = askedForNewer.get();
@@ -551,7 +554,7 @@ public final class Entities {
     }
   }
 
-  /** Who serves which group, as far as this node has heard. */
+  /** This node's cache of group masters. */
   public Masters masters() {
     return masters;
   }
@@ -569,8 +572,8 @@ public final class Entities {
   }
 
   /**
-   * The region of a node, asked straight: the shards that lie there need nobody's help, while the
-   * coordinator may have gone with another node.
+   * Addresses a node's shard region directly, since the shard coordinator may have failed with
+   * another node.
    */
   private <M> Optional<ActorRef<ShardingEnvelope<M>>> at(
       NodeId node, EntityTypeKey<M> type, Optional<NodeRoutes<ShardingEnvelope<M>>> routes) {
@@ -580,7 +583,7 @@ public final class Entities {
     return isPresent(node) ? routes.get().to(node) : Optional.empty();
   }
 
-  /** Which node is to be asked for the directory; empty where that is not known now. */
+  /** The node that serves the DIR; empty if currently unknown. */
   private Optional<NodeId> directory() {
     if (presence.isEmpty()) {
       return Optional.of(registry.self());
@@ -595,7 +598,7 @@ public final class Entities {
     return presence.isPresent() && presence.get().directories().replicated();
   }
 
-  /** False while it is not known which of several nodes serves the directory. */
+  /** False while the master of a replicated DIR is unknown. */
   boolean knowsDirectory() {
     return !isDirectoryReplicated() || directory().isPresent();
   }
@@ -612,7 +615,7 @@ public final class Entities {
         system);
   }
 
-  /** Other nodes may have something for an entity before this one has started: it comes again. */
+  /** Drops messages that arrive before the region has started; their senders retry. */
   private <M> void send(EntityTypeKey<M> type, String entityId, M message) {
     if (regions.containsKey(type)) {
       region(type).tell(new ShardingEnvelope<>(entityId, message));
@@ -624,7 +627,7 @@ public final class Entities {
     return (ActorRef<ShardingEnvelope<M>>) Objects.requireNonNull(regions.get(type));
   }
 
-  /** The shard is what stands before the bar of the entity id. */
+  /** Uses the part of the entity id before the first {@code |} as the shard id. */
   private static final class ByPrefix<M> extends ShardingMessageExtractor<ShardingEnvelope<M>, M> {
     @Override
     public String entityId(ShardingEnvelope<M> envelope) {

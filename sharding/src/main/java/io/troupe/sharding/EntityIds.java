@@ -7,9 +7,9 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 
 /**
- * Entity ids as text: {@code node | what}, where the node is the one that the entity belongs to.
- * What is before the first bar names the shard, so that a node is one shard of each type, and
- * whoever places shards has as many to know as there are nodes, not partitions.
+ * Formats and parses entity ids of the form {@code node | key}. The owning node names the shard, so
+ * each node has one shard per type, and the coordinator's state grows with the number of nodes
+ * rather than partitions.
  *
  * <pre>
  *   Volume     node | partition       File       node | file
@@ -17,8 +17,9 @@ import io.troupe.actors.id.PartitionId;
  *              node | set | file
  * </pre>
  *
- * Each node that keeps a partition's metadata has a Volume of it, of which the master's serves; and
- * so has each with role dir a Directory, and each of a set of OSDs Replicas of its files.
+ * Each member of a partition has a Volume entity, of which only the master's serves. Likewise, each
+ * DIR node has a Directory entity, and each member of a replica set has Replica entities for its
+ * files.
  */
 public final class EntityIds {
   private static final String DIRECTORY = "dir";
@@ -32,7 +33,7 @@ public final class EntityIds {
   /** One node's participant in one cell. */
   public record LeaseId(NodeId node, CellId cell) {}
 
-  /** One node's Directory. */
+  /** One node's DIR entity. */
   static String directory(NodeId node) {
     return at(node, DIRECTORY);
   }
@@ -62,7 +63,7 @@ public final class EntityIds {
   /**
    * One file's replica.
    *
-   * @param node that has the content of the OSD
+   * @param node the node that stores the OSD's data
    */
   public static String replica(OsdId osd, NodeId node, FileId file) {
     return osd.isSet() ? at(node, osd.set() + "" + BAR + file) : at(node, file);

@@ -27,7 +27,7 @@ public final class EntityTypes {
 
   private EntityTypes() {}
 
-  /** Empty for what runs on every node. */
+  /** The role that hosts a type; empty if every node does. */
   static Optional<Role> roleOf(EntityTypeKey<?> type) {
     if (type.equals(VOLUME) || type.equals(FILE)) {
       return Optional.of(Role.MRC);

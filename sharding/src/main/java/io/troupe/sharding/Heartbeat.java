@@ -17,26 +17,26 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Registers this node with the DIR again and again, and publishes what the DIR answers. */
+/** Periodically registers this node with the DIR, and publishes the view updates in the replies. */
 final class Heartbeat {
   sealed interface Command {}
 
   record Beat() implements Command {}
 
-  /** Registers now, for somebody who waits for the news. */
+  /** Sends a heartbeat immediately, for a caller that needs a fresh view. */
   record Refresh(ActorRef<DirectoryNews> replyTo) implements Command {}
 
   private record Answer(DirectoryNews news) implements Command {}
 
-  /** While it is not known who serves the DIR. */
+  /** Retry delay while the DIR's master is unknown. */
   private static final Duration SOON = Duration.ofMillis(100);
 
-  /** A DIR that does not answer may have gone, and another node serve it. */
+  /** Timeout per attempt, since a silent DIR master may have been replaced. */
   private static final Duration ATTEMPT = Duration.ofSeconds(1);
 
   private Heartbeat() {}
 
-  /** Asks for news by way of the heartbeat; EIO after the limit. */
+  /** Requests a view update through the heartbeat actor. Fails with EIO after the limit. */
   static CompletionStage<DirectoryNews> ask(
       ActorSystem<?> system, ActorRef<Command> heartbeat, Duration limit) {
     return attempt(system, heartbeat, limit)
@@ -61,9 +61,10 @@ final class Heartbeat {
   }
 
   /**
-   * Runs on threads that may block: the record's free space is read from the file system.
+   * Creates the actor, which needs a blocking dispatcher because free space is read from the file
+   * system.
    *
-   * @param service read anew for each beat
+   * @param service called for each heartbeat
    */
   static Behavior<Command> create(
       Entities entities, Registry registry, Supplier<ServiceRecord> service, Duration interval) {

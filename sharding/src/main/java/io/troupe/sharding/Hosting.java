@@ -6,11 +6,11 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 import org.apache.pekko.japi.function.Function;
 
 /**
- * A kind of entity that this node runs.
+ * An entity type that this node runs.
  *
- * @param stopMessage told to an entity that is to be passivated
- * @param maxActive entities alive at a time; the least recently used go first
- * @param dispatcher configuration path of the threads that they run on; empty for the default
+ * @param stopMessage sent to an entity to passivate it
+ * @param maxActive maximum number of live entities; the least recently used are passivated first
+ * @param dispatcher configuration path of their dispatcher; empty for the default
  */
 public record Hosting<M>(
     EntityTypeKey<M> type,

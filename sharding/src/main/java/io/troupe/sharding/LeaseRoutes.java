@@ -9,7 +9,7 @@ import io.troupe.lease.LeaseNodeActor;
 import io.troupe.lease.LeasePeers;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The way to the leases of other nodes. */
+/** Routes lease messages to other nodes. */
 final class LeaseRoutes implements LeasePeers {
   private final NodeId self;
   private final Entities entities;

@@ -7,18 +7,18 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.remote.FailureDetectorRegistry;
 
-/** What a member of the cluster is to Troupe. */
+/** Determines the node id and reachability of Pekko cluster members. */
 public final class Members {
   private Members() {}
 
-  /** Empty for a member that is no node of Troupe. */
+  /** The member's node id; empty if it is not a Troupe node. */
   public static Optional<NodeId> nodeOf(Member member) {
     return ShardOwners.nodeOf(member.getRoles());
   }
 
   /**
-   * False where somebody cannot reach it, unless this process can: a single link that is broken
-   * does not concern the others.
+   * Whether the member is reachable. One that a peer has marked unreachable still is if this
+   * process reaches it, so a single broken link does not affect other nodes.
    */
   public static boolean isReachable(Cluster cluster, Member member) {
     if (!cluster.state().getUnreachable().contains(member)) {

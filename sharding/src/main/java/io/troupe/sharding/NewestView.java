@@ -9,12 +9,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The newest view of the DIR that was heard of, as replies may overtake each other. A directory
- * that was restored from a copy, or begun anew, counts from a lower number: it is believed when
- * nobody has spoken for what is known for some time. Thread-safe; reading costs nothing.
+ * Holds the newest DIR view received, since replies may be reordered. A restored or recreated DIR
+ * has lower versions, which are accepted once the known version has gone unconfirmed for a while.
+ * Thread-safe, with lock-free reads.
  */
 public final class NewestView {
-  /** Longer than any reply is on its way. */
+  /** Longer than any reply can be in flight. */
   static final Duration SILENCE = Duration.ofSeconds(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(NewestView.class);
@@ -22,7 +22,7 @@ public final class NewestView {
   private final LongSupplier nanoClock;
   private volatile DirectoryView view = DirectoryView.EMPTY;
 
-  /** When somebody last knew at least as much. */
+  /** When a reply last had at least the known version. */
   private long confirmedAt;
 
   public NewestView() {
@@ -34,17 +34,17 @@ public final class NewestView {
     this.confirmedAt = nanoClock.getAsLong();
   }
 
-  /** What is known now. */
+  /** The current view. */
   public DirectoryView get() {
     return view;
   }
 
-  /** A view was heard of; it counts unless a newer one is known. */
+  /** Adopts a view unless a newer one is known. */
   public synchronized void heard(DirectoryView other) {
     view = other.newerOf(view);
   }
 
-  /** What the DIR has answered. */
+  /** Applies an update from the DIR and returns the resulting view. */
   public synchronized DirectoryView heard(DirectoryNews news) {
     if (news.version().compareTo(view.version()) >= 0) {
       confirmedAt = nanoClock.getAsLong();

@@ -12,8 +12,8 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 
 /**
- * The way to a system actor of other nodes, straight and without a shard region, which would keep
- * for a node that is away what is worth nothing later. Thread-safe.
+ * Routes messages directly to a system actor on other nodes. It bypasses shard regions, which would
+ * buffer messages for an unreachable node and deliver them when stale. Thread-safe.
  */
 public final class NodeRoutes<M> {
   private static final long LOOK = Duration.ofMillis(500).toNanos();
@@ -26,7 +26,9 @@ public final class NodeRoutes<M> {
   private record Seen<M>(Map<NodeId, ActorRef<M>> routes, long at) {}
 
   /**
-   * @param name of the actor, below {@code /system}
+   * Creates a router.
+   *
+   * @param name the actor's name below {@code /system}
    */
   public NodeRoutes(ActorSystem<?> system, String name) {
     this.cluster = Cluster.get(system.classicSystem());
@@ -34,7 +36,7 @@ public final class NodeRoutes<M> {
     this.name = name;
   }
 
-  /** Sends, or drops where the node is no member now. */
+  /** Sends a message, or drops it if the node is not a cluster member. */
   public void send(NodeId to, M message) {
     ActorRef<M> route = routes().get(to);
     if (route != null) {
@@ -42,7 +44,7 @@ public final class NodeRoutes<M> {
     }
   }
 
-  /** Where to send to; empty where the node is no member now. */
+  /** The actor on a node; empty if the node is not a cluster member. */
   public Optional<ActorRef<M>> to(NodeId node) {
     return Optional.ofNullable(routes().get(node));
   }
@@ -62,11 +64,11 @@ public final class NodeRoutes<M> {
     return s.routes();
   }
 
-  /** Members that are leaving, too: they still have something to say. */
+  /** Resolves the actor on all members, including leaving ones, which still exchange messages. */
   private Map<NodeId, ActorRef<M>> look(Map<NodeId, ActorRef<M>> before) {
     Map<NodeId, Member> newest = new HashMap<>();
     for (Member m : cluster.state().getMembers()) {
-      // Of a node that was started anew elsewhere, the one that has ended may still be a member.
+      // If a node restarted at another address, its previous incarnation may still be a member.
       Members.nodeOf(m)
           .ifPresent(node -> newest.merge(node, m, (a, b) -> a.isOlderThan(b) ? b : a));
     }

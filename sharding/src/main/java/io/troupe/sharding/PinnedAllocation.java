@@ -17,9 +17,8 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Places each shard on the member that owns it, or nowhere. While the owner is away the region that
- * asked asks again after its retry interval; what it buffers meanwhile is bounded, and those who
- * wait have their own timeouts.
+ * Allocates each shard only to the member that owns it. While the owner is absent, the requesting
+ * region retries periodically; its buffer is bounded, and callers have their own timeouts.
  */
 final class PinnedAllocation extends AbstractShardAllocationStrategy {
   private final Cluster cluster;
@@ -31,8 +30,8 @@ final class PinnedAllocation extends AbstractShardAllocationStrategy {
   @Override
   public Future<ActorRef> allocateShard(
       ActorRef requester, String shard, Map<ActorRef, IndexedSeq<String>> current) {
-    // The coordinator takes a region that is none of its own for one that has just gone: it
-    // allocates nothing and says nothing. A failure it would log with its stack at each attempt.
+    // The coordinator treats an unknown region as just terminated, and silently allocates nothing.
+    // A failure would be logged with a stack trace at each attempt.
     return Futures.successful(
         regionOf(shard, current.keySet()).orElse(cluster.system().deadLetters()));
   }

@@ -19,12 +19,12 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 
 /**
- * Which nodes can be told something now. What is sent to another one would wait in this process and
- * be carried out when that node is back, long after its sender gave up. Thread-safe; asking costs
- * nothing.
+ * Tracks which nodes are up and reachable. A message to any other node would be buffered and
+ * executed when that node returns, long after its sender gave up. Thread-safe, with lock-free
+ * reads.
  */
 final class Presence {
-  /** Events may overtake the state that they speak of. */
+  /** Polling is needed because an event may arrive before the cluster state reflects it. */
   private static final Duration LOOK = Duration.ofMillis(500);
 
   private final Cluster cluster;
@@ -33,10 +33,10 @@ final class Presence {
   private record Present(Set<NodeId> nodes, Directories directories) {}
 
   /**
-   * Who can be asked for the directory.
+   * The reachable DIR nodes.
    *
-   * @param nodes with role dir
-   * @param replicated they keep it together, and one at a time serves
+   * @param nodes the nodes with role dir
+   * @param replicated whether they form a group with one master
    */
   record Directories(List<NodeId> nodes, boolean replicated) {}
 

@@ -13,7 +13,7 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 import org.jspecify.annotations.Nullable;
 
-/** The newest view of the DIR that this process has seen. Thread-safe; reading it costs nothing. */
+/** The newest view of the DIR that this process has seen. Thread-safe, with lock-free reads. */
 public final class Registry implements Extension {
   private static final Id ID = new Id();
 
@@ -43,14 +43,13 @@ public final class Registry implements Extension {
   }
 
   /**
-   * The nodes whose majority the directory needs, as far as this process knows; none where nobody
-   * said so, and where one node keeps it without a log.
+   * The known voting members of the DIR; empty if they are unknown or the DIR is not replicated.
    */
   public List<NodeId> keepers() {
     return view().keepers().map(PartitionRecord::members).orElse(supposedKeepers);
   }
 
-  /** Who kept the directory when this node ran last: counts until the DIR is heard of. */
+  /** Sets the DIR members from this node's last run, which apply until a view arrives. */
   public void supposeKeepers(List<NodeId> nodes) {
     supposedKeepers = List.copyOf(nodes);
   }
@@ -60,14 +59,14 @@ public final class Registry implements Extension {
     return view().isOnline(node);
   }
 
-  /** True where somebody has said that the node is lost for good. */
+  /** Whether the node has been declared permanently lost. */
   public boolean isGivenUp(NodeId node) {
     return view().service(node).filter(s -> s.record().isGivenUp()).isPresent();
   }
 
   /**
-   * Asks the DIR now; completes with a view no older than this call, or with an {@link
-   * io.troupe.actors.errors.FsException} EIO where the DIR does not answer in time.
+   * Fetches a view no older than this call, or fails with {@link
+   * io.troupe.actors.errors.FsException} EIO if the DIR does not answer in time.
    */
   public CompletionStage<DirectoryView> refresh() {
     return asker
@@ -79,7 +78,7 @@ public final class Registry implements Extension {
             });
   }
 
-  /** A view was heard of; it counts unless a newer one is known. */
+  /** Adopts a view unless a newer one is known. */
   public void publish(DirectoryView heard) {
     view.heard(heard);
   }
@@ -88,7 +87,7 @@ public final class Registry implements Extension {
     view.heard(news);
   }
 
-  /** Before anything of this node needs to know who it is. */
+  /** Sets this node's id. Must be called before any component needs it. */
   void joins(NodeId node) {
     self = node;
   }

@@ -10,15 +10,15 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 
-/** Keeps a cluster from getting a second catalog by accident. */
+/** Prevents a cluster from accidentally getting a second DIR catalog. */
 final class SecondDirectory {
   private SecondDirectory() {}
 
   /**
-   * Throws {@link IllegalStateException} if this node has role dir, but cannot keep the cluster's
-   * directory: the others have another setting, or one of them keeps it alone, or may do so, since
-   * this node has nothing in its directory and has joined a cluster that began without it. Where
-   * several nodes keep it, {@code Founding} has the last word.
+   * Throws {@link IllegalStateException} if this node has role dir but cannot hold the cluster's
+   * DIR: other DIR nodes have another replica count, or another node holds an unreplicated DIR. The
+   * latter is assumed if this node has no DIR state and joined a cluster that others started. For a
+   * replicated DIR, the bootstrap protocol makes the final decision.
    */
   static void refuse(ActorSystem<?> system, NodeId self) {
     Cluster cluster = Cluster.get(system.classicSystem());

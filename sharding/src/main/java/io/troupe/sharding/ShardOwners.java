@@ -5,13 +5,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Tells which member a shard belongs to, by the members' roles and the shard's name. Pure. */
+/** Maps a shard to its owning member, by the shard's name and the members' roles. Pure. */
 final class ShardOwners {
   private static final String NODE_ROLE = "node.";
 
   private ShardOwners() {}
 
-  /** The role that tells a member's node id. */
+  /** The cluster role that encodes a node id. */
   static String nodeRole(NodeId node) {
     return NODE_ROLE + node;
   }
@@ -24,7 +24,7 @@ final class ShardOwners {
         .map(r -> NodeId.of(r.substring(NODE_ROLE.length())));
   }
 
-  /** What to look for in a member's roles: a shard is called as its node. */
+  /** Matches the roles of a shard's owner. A shard is named after its node. */
   static Predicate<Set<String>> ownerOf(String shard) {
     return roles -> roles.contains(NODE_ROLE + shard);
   }

@@ -73,7 +73,7 @@ final class ClusterOfNodesTest {
         .hasMessageContaining("the DIR did not answer within 1 s");
     eventually("its own Replica is served", () -> survivor.hasAnswerOf(2));
     eventually("the head is missed", () -> !survivor.reaches(1));
-    // As long as the head's node would have waited before it took the other one out, twice.
+    // Waits for twice the eviction timeout.
     assertThatThrownBy(survivor::awaitEnd).isInstanceOf(TimeoutException.class);
     TestNode again = node(1, Set.of(Role.DIR), port, "", survivor.address());
     eventually("one cluster", () -> again.sees(2) && again.registry().isOnline(survivor.id));
@@ -81,10 +81,10 @@ final class ClusterOfNodesTest {
     assertThat(survivor.refreshed().version()).isGreaterThan(before);
   }
 
-  /** The oldest OSD places the shards of all, and stays a member while it is cut off. */
+  /** The oldest OSD runs the shard coordinator, and stays a member while it is unreachable. */
   @Test
   void anOsdIsReachedWithoutTheOneThatPlacesShards() throws Exception {
-    // Nobody has role dir, and so nobody is taken out.
+    // No node has role dir, so no node is evicted.
     TestNode head = node(1, Set.of(Role.GATEWAY));
     TestNode oldest = node(2, Set.of(Role.OSD), head.address());
     eventually("the head has heard of all shards so far", () -> isServedByRegion(head, 2));
@@ -116,7 +116,7 @@ final class ClusterOfNodesTest {
     assertThat(head.hasEnded() || third.hasEnded()).isFalse();
   }
 
-  /** Somebody knows more than the network tells. */
+  /** The operator's decision overrides the TCP probe. */
   @Test
   void whoIsGivenUpIsTakenOutAtOnce() throws Throwable {
     TestNode head = node(1, Set.of(Role.DIR), 0, "troupe.node.stuck-after = 1h");
@@ -124,7 +124,7 @@ final class ClusterOfNodesTest {
     eventually("registered", () -> head.registry().isOnline(second.id));
     int port = second.port();
     second.crash();
-    // As if the process were there, and stood still.
+    // An open port makes the process look hung.
     try (ServerSocket door = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
       eventually("offline", () -> !head.refreshed().service(second.id).orElseThrow().online());
       assertThat(head.sees(2)).as("taken out from " + door).isTrue();
@@ -149,7 +149,7 @@ final class ClusterOfNodesTest {
     eventually("served again", () -> head.hasAnswerOf(2));
   }
 
-  /** Its data directory was copied. */
+  /** This happens if a data directory was copied. */
   @Test
   void refusesASecondProcessOfANodeThatRuns() throws Exception {
     TestNode head = node(1, Set.of(Role.DIR));
@@ -183,7 +183,7 @@ final class ClusterOfNodesTest {
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("second catalog");
     eventually("who was refused is gone", () -> !other.sees(3));
-    // A first one that is asked for is welcome.
+    // An explicitly requested first DIR is accepted.
     node(4, Set.of(Role.DIR), 0, "troupe.directory.create = true", other.address());
   }
 }

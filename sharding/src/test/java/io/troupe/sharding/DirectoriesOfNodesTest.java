@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Three nodes in this JVM that keep the directory together, and one that uses it. */
+/** Tests a DIR replicated on three nodes in this JVM, with a fourth node that uses it. */
 @Execution(ExecutionMode.CONCURRENT)
 final class DirectoriesOfNodesTest {
   private static final Set<Role> ROLES = Set.of(Role.DIR, Role.MRC, Role.OSD);
@@ -85,8 +85,8 @@ final class DirectoriesOfNodesTest {
   }
 
   /**
-   * Asks for a volume, until the one that serves has heard of OSDs and MRCs: its record is there
-   * whether somebody makes the volume or not.
+   * Requests a volume until the master has had heartbeats from OSDs and MRCs. The record appears
+   * even though no MRC initializes the volume.
    */
   private static void create(TestNode n, String name) {
     eventually(
@@ -176,7 +176,7 @@ final class DirectoriesOfNodesTest {
     assertThat(second.registry().view().version()).isGreaterThan(before);
   }
 
-  /** Asks again while it cannot be, and waits until these keep the directory. */
+  /** Retries a change until it is accepted, and waits for the DIR to have the given members. */
   private void change(TestNode asker, PartitionChange change, NodeId... keepers) {
     boolean[] noted = {false};
     eventually(
@@ -226,7 +226,7 @@ final class DirectoriesOfNodesTest {
     create(user, "c");
     assertThat(has(user.registry().view(), "a") && has(user.registry().view(), "b")).isTrue();
 
-    // It has missed all that, and has a log in which it is a member.
+    // The returning node missed the change, and its log still lists it as a member.
     TestNode back = node((int) lost.id.uuid().getLeastSignificantBits(), ROLES, user.address());
     eventually("it has nothing of the directory any more", () -> !hasGroup(back));
     create(user, "d");
@@ -260,7 +260,7 @@ final class DirectoriesOfNodesTest {
     TestNode user = node(4, Set.of(Role.OSD), first.address());
     eventually("they wait", () -> takesPart(waiting) && takesPart(another));
 
-    // They count for nothing yet: the one that keeps the directory takes them out by itself.
+    // They are not members yet, so the only DIR member can evict them alone.
     waiting.crash();
     another.crash();
     eventually("they are taken out", () -> !first.sees(2) && !first.sees(3));

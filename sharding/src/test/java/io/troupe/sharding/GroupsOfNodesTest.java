@@ -45,8 +45,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A group of three nodes in this JVM, over a real network and real stores: another group in each
- * test, on the same nodes.
+ * Tests groups on three nodes in this JVM, with a real network and real stores. Each test creates a
+ * new group on the same nodes.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class GroupsOfNodesTest {
@@ -67,7 +67,7 @@ final class GroupsOfNodesTest {
   private final GroupSpec spec = spec(++tests);
   private final List<Group> members = new ArrayList<>();
 
-  /** What was acknowledged. */
+  /** The acknowledged writes. */
   private final Map<String, String> written = new TreeMap<>();
 
   private static GroupSpec spec(int number) {
@@ -103,7 +103,7 @@ final class GroupsOfNodesTest {
               .toCompletableFuture()
               .get(TestNode.LIMIT.toSeconds(), TimeUnit.SECONDS));
     }
-    // Who places them may be the node that dies, and is never taken out here.
+    // The shard coordinator may be on the node that crashes, which this test never evicts.
     eventually(
         "a place for the leases", () -> nodes.stream().allMatch(n -> n.hosts(EntityTypes.LEASE)));
   }
@@ -114,7 +114,7 @@ final class GroupsOfNodesTest {
     return new TestNode(i, roles, dir, 0, KEYS, seeds);
   }
 
-  /** Nothing is left of the group for the next test. */
+  /** Removes the group before the next test. */
   @AfterEach
   void leave() {
     for (int i = 0; i < 3; i++) {
@@ -241,7 +241,7 @@ final class GroupsOfNodesTest {
       stores.get(i).full(i != master);
     }
 
-    write(master, "b", 1); // it was on its way when they became full
+    write(master, "b", 1); // in flight when they became full
     eventually("the master to know", () -> !members.get(master).hasRoom());
     assertThat(propose(master, "c", "c"))
         .failsWithin(TestNode.LIMIT)
@@ -293,13 +293,13 @@ final class GroupsOfNodesTest {
   }
 
   @Test
-  @Order(LAST) // the others need all nodes
+  @Order(LAST) // the other tests need all nodes
   void whenTheMasterIsGoneAnotherHasAllThatWasAcknowledged() throws Exception {
     int first = awaitMaster(-1);
     write(first, "a", 200);
     Mastership before = members.get(first).mastership();
 
-    // The node with role dir is needed for nothing here, but may be the one that goes.
+    // The crashed node may be the DIR node, which this test does not need.
     nodes.get(first).crash();
     int second = awaitMaster(first);
 

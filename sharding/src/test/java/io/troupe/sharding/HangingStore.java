@@ -10,7 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A store whose disk may stand still, or be full: it takes what is committed, and says nothing. */
+/**
+ * A store that can appear full or hung. While hung, it performs commits but does not complete them.
+ */
 final class HangingStore implements GroupStore {
   private final GroupStore store;
   private volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
@@ -33,7 +35,7 @@ final class HangingStore implements GroupStore {
     full = now;
   }
 
-  /** The next time that somebody asks for room it fails. */
+  /** Makes the next free space check throw. */
   void breakOnce() {
     broken.set(true);
   }

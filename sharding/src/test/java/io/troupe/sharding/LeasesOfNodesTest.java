@@ -41,12 +41,12 @@ final class LeasesOfNodesTest {
       pekko.remote.artery.advanced.test-mode = on
       """;
 
-  /** Longest lease, drifts, and rounds on a busy machine. */
+  /** Covers the lease duration, the drifts, and rounds on a busy machine. */
   private static final Duration TAKES_OVER = Duration.ofSeconds(10);
 
   private static final CellId CELL = new CellId("file/1");
 
-  /** What a watcher was told, and when. */
+  /** A reply to a watcher, with its arrival time. */
   private record Told(LeaseReply reply, Instant at) {}
 
   @TempDir Path dir;
@@ -81,7 +81,7 @@ final class LeasesOfNodesTest {
         .orElseThrow();
   }
 
-  /** Holds from now on, and gives up when it is asked to. */
+  /** Requests the lease with automatic renewal, and releases it on demand. */
   private void hold(int i) {
     TestNode n = node(i);
     Behavior<LeaseReply> watcher =
@@ -114,10 +114,10 @@ final class LeasesOfNodesTest {
     }
   }
 
-  /** Node 1 holds; node 2 would like to. */
+  /** Makes node 1 the holder and node 2 a standby. */
   private LeaseReply.Granted held() throws InterruptedException {
     hold(1);
-    // The nodes have only just been started: first they are mute.
+    // The nodes have just started, so they are in the mute period.
     Told first = await(1, LeaseReply.Granted.class, TestNode.LIMIT);
     hold(2);
     await(2, LeaseReply.Refused.class, TAKES_OVER);
@@ -165,7 +165,7 @@ final class LeasesOfNodesTest {
     blackhole(b, a);
   }
 
-  @SuppressWarnings("deprecation") // of the class; the mode of tests is served by it still
+  @SuppressWarnings("deprecation") // the class is deprecated, but Artery's test mode still uses it
   private static void blackhole(TestNode from, TestNode to) {
     RemoteActorRefProvider provider =
         (RemoteActorRefProvider)

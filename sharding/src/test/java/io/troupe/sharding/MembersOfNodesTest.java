@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Others come to keep what one node kept alone, over a real network and real stores. */
+/** Tests adding members to a single node's data, with a real network and real stores. */
 final class MembersOfNodesTest {
   private static final String KEYS =
       """
@@ -50,7 +50,7 @@ final class MembersOfNodesTest {
   private static final GroupRanges RANGES =
       new GroupRanges(List.of(new GroupRanges.Owned("t", KeyRange.all())));
 
-  /** Much may have to go wrong and right again on a busy machine. */
+  /** Allows for several timeouts and retries on a busy machine. */
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   @TempDir Path dir;
@@ -117,7 +117,7 @@ final class MembersOfNodesTest {
     return member.mastership().isValid(Instant.now());
   }
 
-  /** The members as the master has them; none while there is no master. */
+  /** The voters according to the master; empty if there is no master. */
   private List<NodeId> voters() {
     return members.stream()
         .filter(this::isMaster)
@@ -131,7 +131,7 @@ final class MembersOfNodesTest {
     return new WriteBatch().put(store.index("t"), key.getBytes(UTF_8), key.getBytes(UTF_8));
   }
 
-  /** Through whoever is master; asked again until it is done. */
+  /** Writes through the current master, retrying until it succeeds. */
   private void write(String key) throws Exception {
     boolean[] done = {false};
     eventually(
@@ -146,7 +146,7 @@ final class MembersOfNodesTest {
                 proposed.get(5, TimeUnit.SECONDS);
                 done[0] = true;
               } catch (ExecutionException | TimeoutException e) {
-                // Another is about to be master.
+                // The master is changing; retry.
               } catch (InterruptedException e) {
                 throw new AssertionError(e);
               }

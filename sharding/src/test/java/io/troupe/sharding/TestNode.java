@@ -44,8 +44,8 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 
 /**
- * A node in this JVM, with the configuration that ships and shorter times. Its Replicas describe
- * themselves by the number that the node was given.
+ * A node in this JVM, with the shipped configuration but shorter timeouts. Its stub Replicas reply
+ * with the node's number.
  */
 final class TestNode implements AutoCloseable {
   static final Duration LIMIT = Duration.ofSeconds(20);
@@ -69,10 +69,10 @@ final class TestNode implements AutoCloseable {
   final ActorSystem<?> system;
   final Entities entities;
 
-  /** Done when it keeps the directory, where it has role dir. */
+  /** Completes when a node with role dir has joined the DIR's group. */
   final CompletionStage<Done> takesPart;
 
-  /** With keys of its own before all others. */
+  /** Starts a node, with configuration overrides that take precedence over all other settings. */
   TestNode(int number, Set<Role> roles, Path data, int port, String keys, String... seeds)
       throws InterruptedException {
     id = new NodeId(new UUID(0, number));
@@ -148,7 +148,7 @@ final class TestNode implements AutoCloseable {
     return Registry.get(system);
   }
 
-  /** Who answers for the Replica that the node of that number owns. */
+  /** Asks a Replica on the given node, and returns the number of the node that replied. */
   CompletionStage<Integer> whoServes(int owner, Duration limit) {
     FileId file = new FileId(new VolumeId(new UUID(1, 1)), 7);
     CompletionStage<Result<ReplicaDescription>> answer =
@@ -169,7 +169,10 @@ final class TestNode implements AutoCloseable {
     }
   }
 
-  /** As {@link #whoServes}, whether the owner is there or not. */
+  /**
+   * Like {@link #whoServes}, but through the shard region, without checking that the owner is
+   * reachable.
+   */
   CompletionStage<Integer> whoServesUnchecked(int owner, Duration limit) {
     FileId file = new FileId(new VolumeId(new UUID(1, 1)), 7);
     CompletionStage<Result<ReplicaDescription>> answer =
@@ -221,7 +224,7 @@ final class TestNode implements AutoCloseable {
     return false;
   }
 
-  /** Fails with a {@link TimeoutException} if it lives on for twice the time of downing. */
+  /** Throws {@link TimeoutException} if the node still runs after twice the eviction timeout. */
   void awaitEnd() throws InterruptedException, ExecutionException, TimeoutException {
     system.getWhenTerminated().toCompletableFuture().get(2, TimeUnit.SECONDS);
   }
@@ -230,7 +233,7 @@ final class TestNode implements AutoCloseable {
     return system.getWhenTerminated().toCompletableFuture().isDone();
   }
 
-  /** Ends without a word to the others, as a process that is killed. */
+  /** Terminates without notifying peers, like a killed process. */
   void crash() {
     system.terminate();
     try {
@@ -240,14 +243,14 @@ final class TestNode implements AutoCloseable {
     }
   }
 
-  /** Leaves in order. */
+  /** Leaves the cluster gracefully. */
   void leave() throws InterruptedException {
     if (!ClusterNode.stop(system, LIMIT)) {
       throw new AssertionError("did not stop");
     }
   }
 
-  /** All at a time: most of it is waiting. */
+  /** Closes the nodes concurrently, since closing is mostly waiting. */
   static void closeAll(Collection<TestNode> nodes) {
     nodes.forEach(n -> n.system.terminate());
     nodes.forEach(TestNode::close);
@@ -258,7 +261,7 @@ final class TestNode implements AutoCloseable {
     crash();
   }
 
-  /** What a stage comes to; a failure is thrown as it is. */
+  /** Waits for a stage's result, and rethrows a failure unwrapped. */
   static <T> T await(CompletionStage<T> stage) throws Throwable {
     try {
       return stage.toCompletableFuture().get(LIMIT.toSeconds(), TimeUnit.SECONDS);

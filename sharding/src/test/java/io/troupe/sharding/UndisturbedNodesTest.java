@@ -65,7 +65,7 @@ final class UndisturbedNodesTest {
           .isInstanceOf(FsException.class)
           .hasMessageContaining("is not in the cluster now");
       assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(5));
-      // One that has never been there: the coordinator is asked for it, and gives it to nobody.
+      // For a node that never existed, the coordinator leaves the shard unallocated.
       assertThatThrownBy(() -> TestNode.await(head.whoServesUnchecked(9, SHORT)))
           .isInstanceOf(TimeoutException.class);
 

@@ -15,7 +15,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What happens in a simulation, in the order of a time that passes only so. */
+/**
+ * Runs the events of a simulation in time order. Simulated time advances only from event to event.
+ */
 public final class SimEvents extends Clock implements Timer {
   private static final boolean TRACES = Boolean.getBoolean("trace");
 
@@ -41,12 +43,12 @@ public final class SimEvents extends Clock implements Timer {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** No two are the same. */
+  /** Returns a unique, increasing logical timestamp. */
   public long moment() {
     return ++numbers;
   }
 
-  /** Some time within so many milliseconds. */
+  /** Schedules an action at a random time within that many milliseconds. */
   public void within(int millis, Runnable action) {
     after(Duration.ofNanos(random.nextLong(millis * 1_000_000L)), action);
   }

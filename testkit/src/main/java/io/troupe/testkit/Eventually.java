@@ -4,15 +4,14 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Waits until something holds that other threads or processes bring about. Looks again after some
- * milliseconds, later after a tenth of a second, and sleeps between, so that it takes no processor
- * from those it waits for.
+ * Polls for a condition that other threads or processes establish. The sleep between polls grows
+ * from a few milliseconds to 100 ms, which leaves the CPU to them.
  */
 public final class Eventually {
   private static final long FIRST_PAUSE_NANOS = 2_000_000;
   private static final long LONGEST_PAUSE_NANOS = 100_000_000;
 
-  /** What is waited for; may throw what a look at a file or process throws. */
+  /** The awaited condition. An exception counts as not yet satisfied. */
   @FunctionalInterface
   public interface Condition {
     boolean holds() throws Exception;
@@ -23,9 +22,8 @@ public final class Eventually {
   /**
    * Returns as soon as the condition holds.
    *
-   * @param what says in the failure what did not come about
-   * @throws AssertionError when it does not hold within the limit; the last exception of the
-   *     condition is its cause
+   * @param what describes the condition in the failure message
+   * @throws AssertionError on timeout, with the condition's last exception as its cause
    */
   public static void holds(String what, Duration limit, Condition condition) {
     long begun = System.nanoTime();

@@ -29,8 +29,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Does the same by {@link Files} in two directories, one of which is a local one, and compares what
- * comes of each step and what is there in the end. All follows from a seed.
+ * Applies the same random {@link Files} operations to a tested and a local directory, and compares
+ * each outcome and the resulting trees. Deterministic for a given seed.
  */
 public final class FilesModel {
   private static final List<String> NAMES = List.of("a", "b", "c", "ä €", "d-1");
@@ -44,7 +44,7 @@ public final class FilesModel {
           StandardOpenOption.TRUNCATE_EXISTING,
           StandardOpenOption.APPEND);
 
-  /** One step; what it returns is compared. */
+  /** One operation, whose result is compared. */
   @FunctionalInterface
   private interface Step {
     Object in(Path root) throws IOException;
@@ -62,11 +62,12 @@ public final class FilesModel {
   }
 
   /**
-   * Runs it. Each directory has to be empty, and alone in another one: links lead out of them.
+   * Runs the comparison. Each directory must be empty and the only entry of its parent, because
+   * symlinks may point outside it.
    *
-   * @param tested the one that is tested
-   * @param local one of this machine
-   * @throws AssertionError with the last steps, where the outcomes differ
+   * @param tested the directory under test
+   * @param local the reference directory on a local file system
+   * @throws AssertionError with the last steps, if the outcomes differ
    */
   public static void run(Path tested, Path local, long seed, int steps) throws IOException {
     FilesModel model = new FilesModel(tested, local, seed);
@@ -101,7 +102,7 @@ public final class FilesModel {
     } catch (NoSuchFileException | FileAlreadyExistsException | DirectoryNotEmptyException e) {
       return e.getClass().getSimpleName();
     } catch (IOException e) {
-      return "another IOException"; // of which the JDK has one for each system
+      return "another IOException"; // the exact type depends on the platform
     }
   }
 
@@ -197,7 +198,7 @@ public final class FilesModel {
         r -> Files.size(Files.write(at(r, p), bytes, options.toArray(OpenOption[]::new))));
   }
 
-  /** Each write of a stream is seen at once. */
+  /** Checks that each write to a stream is visible at once. */
   private void stream(String p) {
     byte[] bytes = bytes();
     int part = bytes.length / 3 + 1;
@@ -234,7 +235,7 @@ public final class FilesModel {
             ByteBuffer read = ByteBuffer.allocate(3000);
             c.position(position / 2);
             while (read.hasRemaining() && c.read(read) >= 0) {
-              // It may read less.
+              // A read may be short.
             }
             return "%d of %d, %s"
                 .formatted(behind, c.size(), content(Arrays.copyOf(read.array(), read.position())));
@@ -289,7 +290,7 @@ public final class FilesModel {
         r -> made(Files.move(at(r, from), at(r, to), options)));
   }
 
-  /** The JDK has removed what it replaces before it finds out that this cannot be. */
+  /** Whether the target is inside the source. The JDK deletes the target before it detects that. */
   private boolean isInside(String from, String to) {
     try {
       Path parent = at(local, to).resolveSibling(".").toRealPath();

@@ -5,13 +5,15 @@ import ch.qos.logback.classic.LoggerContext;
 import java.time.Duration;
 import org.slf4j.LoggerFactory;
 
-/** Loggers whose lines a test reads, or does not want to see. */
+/** Gives tests access to Logback loggers, to capture or silence their output. */
 public final class Loggers {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
   private Loggers() {}
 
-  /** Waits until logging is set up: another class may just have begun with it. */
+  /**
+   * Returns a class's logger once logging is initialized, which another test may still be doing.
+   */
   public static Logger of(Class<?> who) {
     Eventually.holds(
         "logging is set up",

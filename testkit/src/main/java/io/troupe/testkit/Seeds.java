@@ -18,7 +18,7 @@ public final class Seeds {
 
   private record Failure(long seed, Throwable cause) {}
 
-  /** One run. Everything that it does has to follow from the seed. */
+  /** One simulation run, which must be deterministic for its seed. */
   @FunctionalInterface
   public interface Run {
     void run(long seed) throws Exception;
@@ -58,23 +58,23 @@ public final class Seeds {
   }
 
   /**
-   * Whether one of the seeds 1 to {@code count} fails: for a rule that is left out on purpose, and
-   * has to be missed.
+   * Whether one of the seeds 1 to {@code count} fails. Tests use it to show that a disabled safety
+   * rule is detected.
    */
   public static boolean anyFails(long count, Run run) {
     return anyFails(1, count, run);
   }
 
   /**
-   * The same, starting at a seed that is known to fail. If a change of the simulator makes that
-   * seed pass, the search continues, and a long search prints the seed to start at next time.
+   * Searches from a seed that is known to fail. If a change of the simulator makes that seed pass,
+   * the search continues, and a long search prints the seed to start at next time.
    */
   public static boolean anyFails(long first, long count, Run run) {
     Optional<Failure> failure = firstFailure(first, first + count - 1, run);
     if (failure.isPresent()
         && failure.get().cause() instanceof Error e
         && !(e instanceof AssertionError)) {
-      throw e; // a broken JVM is no detection
+      throw e; // a JVM error does not count as a detection
     }
     failure
         .filter(f -> f.seed() > first + SHORT_SEARCH)

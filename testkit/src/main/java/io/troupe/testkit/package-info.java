@@ -1,4 +1,4 @@
-/** What the tests of all modules share: waiting for a condition, and running many seeds. */
+/** Test support for all modules, such as waiting for a condition and running many seeds. */
 @NullMarked
 package io.troupe.testkit;
 

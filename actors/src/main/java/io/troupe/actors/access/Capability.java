@@ -19,8 +19,8 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * An MRC's word that the bearer of one key may read or write one file, or a run of files with
- * consecutive inode numbers. Big endian:
+ * A token, signed by an MRC, that lets the holder of one key read or write one file, or a range of
+ * files with consecutive inode numbers. Big endian:
  *
  * <pre>
  *   | format u8 | signer uuid | its key's number i64 | bearer uuid | volume uuid | inode i64 |
@@ -30,7 +30,7 @@ import javax.crypto.spec.SecretKeySpec;
  *
  * @param bearer the id of the client's key
  * @param rights {@link Rights#READ}, {@link Rights#WRITE} or both
- * @param osds where the content lies in that view
+ * @param osds the OSDs that store the data in that view
  * @param files how many inode numbers it covers, beginning with that of {@code file}
  */
 public record Capability(
@@ -43,7 +43,7 @@ public record Capability(
     Instant until,
     List<OsdId> osds,
     int files) {
-  /** With the seconds in which a gate remembers ways, less than a minute. */
+  /** Stays below a minute, even when added to the time for which a gate caches path checks. */
   public static final Duration VALIDITY = Duration.ofSeconds(50);
 
   private static final byte FORMAT = 1;
@@ -58,7 +58,7 @@ public record Capability(
     osds = List.copyOf(osds);
   }
 
-  /** For one file. */
+  /** Creates a capability for a single file. */
   public Capability(
       NodeId signer,
       long keyNumber,
@@ -90,7 +90,7 @@ public record Capability(
     return (rights & wanted) == wanted;
   }
 
-  /** As it is handed to the client. */
+  /** Returns the encoded and signed form that the client receives. */
   public byte[] signed(byte[] secret) {
     ByteBuffer out = ByteBuffer.allocate(length(osds.size(), files > 1));
     put(out.put(files > 1 ? FORMAT_OF_RUN : FORMAT), signer.uuid()).putLong(keyNumber);
@@ -107,7 +107,7 @@ public record Capability(
     return out.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
   }
 
-  /** What it says, whoever has signed it; empty for what is none. */
+  /** Decodes a capability without verifying its signature; empty if it is malformed. */
   public static Optional<Capability> read(byte[] signed) {
     ByteBuffer in = ByteBuffer.wrap(signed);
     int format = signed.length < FIXED_BYTES ? 0 : in.get();
@@ -140,7 +140,7 @@ public record Capability(
     return new UUID(in.getLong(), in.getLong());
   }
 
-  /** Of what could be {@linkplain #read read}. */
+  /** Verifies the signature of bytes that {@link #read} has accepted. */
   public static boolean isSignedWith(byte[] signed, byte[] secret) {
     return MessageDigest.isEqual(
         signature(signed, secret),

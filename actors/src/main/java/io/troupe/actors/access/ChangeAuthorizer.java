@@ -30,7 +30,9 @@ import java.util.stream.Stream;
 public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
   /** The source of inode permissions. */
   public interface Inodes {
-    /** Looks up an inode and a name in it; EACCES if no path of the key leads the user there. */
+    /**
+     * Looks up an inode and a name in it; EACCES if the user cannot reach it from the key's root.
+     */
     CompletionStage<Result<Protection>> find(Identity who, long inode, Name name);
 
     /** Looks up an inode without checking the path to it. */
@@ -39,7 +41,9 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
 
   private static final int WRITE_INTO = Rights.WRITE | Rights.SEARCH;
 
-  /** In the cluster's numbers, with the names on which that it is allowed rests. */
+  /**
+   * A permitted change with cluster ids, and the directory entries that the decision depends on.
+   */
   public record Passed(VolumeCommand.Change change, List<Sighting> sightings) {
     public Passed(VolumeCommand.Change change) {
       this(change, List.of());
@@ -182,7 +186,7 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
         directory -> Steps.ok(new Passed(change.apply(directory.attributes(), in(caller)))));
   }
 
-  /** To open what is there takes no more than a lookup. */
+  /** Authorizes a create. If the file exists, search permission on the directory is enough. */
   private CompletionStage<Result<Passed>> create(VolumeCommand.CreateFile c) {
     Identity who = as(c.caller());
     return Steps.then(
@@ -210,9 +214,9 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
   }
 
   /**
-   * Whether whatever has a name may lose it.
+   * Checks whether the user may remove a directory entry.
    *
-   * @param moves to another directory, which changes the ".." of one
+   * @param moves whether the entry moves to another parent, which changes a directory's ".."
    */
   private CompletionStage<Result<List<Sighting>>> leaving(
       Identity who, long parent, Name name, boolean moves) {

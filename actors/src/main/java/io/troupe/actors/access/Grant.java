@@ -11,18 +11,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a client's key allows. It stands in the certificate, as words:
+ * The permissions of a client key. The certificate stores them as text:
  *
  * <pre>
  *   rw|ro [volume:UUID:ROOT:LABEL] [users:MAP groups:MAP] [login]
  * </pre>
  *
  * @param place empty for all volumes
- * @param users empty where the client may act as anybody
- * @param isLogin it was given for a proof that may count no more tomorrow, and is not renewed
+ * @param users empty if the client may act as any user
+ * @param isLogin whether the key was issued by a login. Such a key is not renewed, because the
+ *     user's credentials may no longer be valid
  */
 public record Grant(boolean writes, Optional<Place> place, Optional<Users> users, boolean isLogin) {
-  /** Everything that clients and verbs do. */
+  /** Permits all client operations and subcommands. */
   public static final Grant ALL = new Grant(true, Optional.empty(), Optional.empty(), false);
 
   private static final Pattern WORDS =
@@ -30,25 +31,25 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
           "(rw|ro)(?: volume:([0-9a-f-]{36}):(-?[0-9]{1,19}):([A-Za-z0-9%*._-]*))?(?: users:([0-9:/-]+) groups:([0-9:/-]+))?( login)?");
 
   /**
-   * A volume, or a tree in it.
+   * A volume, or a subtree of it.
    *
-   * @param root the client sees this directory as the root
-   * @param label what both were called then, for people
+   * @param root the directory that the client sees as the root
+   * @param label the volume name and path when the key was issued, for display
    */
   public record Place(VolumeId volume, long root, String label) {
     /** A certificate has to fit into a handshake. */
     private static final int LONGEST_LABEL = 200;
 
-    /** With as much of that name as a key has room for. */
+    /** Creates a scope whose label is the name, truncated to fit into a certificate. */
     public static Place called(String name, VolumeId volume, long root) {
       return new Place(volume, root, name.substring(0, Math.min(name.length(), LONGEST_LABEL)));
     }
   }
 
-  /** As whom the client may act. */
+  /** The users and groups that the client may act as. */
   public record Users(IdMap uids, IdMap gids) {}
 
-  /** Whether MRCs and OSDs have to look at each file. */
+  /** Whether MRCs and OSDs must authorize the access to each file. */
   public boolean isLimited() {
     return !writes || place.isPresent() || users.isPresent();
   }
@@ -58,7 +59,7 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
     return root() == FileId.ROOT_INODE && users.map(u -> u.uids().reaches(0)).orElse(true);
   }
 
-  /** The cluster's number of a user of the client. */
+  /** Maps a client uid to the cluster uid. */
   public OptionalInt userInCluster(OptionalInt uid) {
     return uid.isEmpty() || users.isEmpty()
         ? uid
@@ -69,7 +70,7 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
     return place.map(p -> p.volume().equals(volume)).orElse(true);
   }
 
-  /** What the client sees as the root of a volume. */
+  /** Returns the inode that the client sees as the volume's root. */
   public long root() {
     return place.map(Place::root).orElse(FileId.ROOT_INODE);
   }
@@ -90,7 +91,9 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
         + (isLogin ? " login" : "");
   }
 
-  /** Throws {@link IllegalArgumentException} for others than {@link #words}. */
+  /**
+   * Parses the output of {@link #words}; throws {@link IllegalArgumentException} for other text.
+   */
   public static Grant parse(String words) {
     Matcher m = WORDS.matcher(words);
     if (!m.matches()) {
@@ -110,7 +113,6 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
         m.group(7) != null);
   }
 
-  /** For people. */
   @Override
   public String toString() {
     return place.map(Place::label).orElse("all volumes")

@@ -9,15 +9,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Which users, or groups, of a client are which of the cluster. All others are {@link #NOBODY}, in
- * both directions; where ranges overlap the first counts, and access control lists cannot name the
- * number.
+ * Maps a client's uids or gids to the cluster's. Unmapped ids become {@link #NOBODY} in both
+ * directions. If ranges overlap, the first one applies, and ACLs cannot name the ambiguous id.
  */
 public record IdMap(List<Range> ranges) {
-  /** As Linux shows who has no number. */
+  /** The id that Linux shows for unmapped users and groups. */
   public static final int NOBODY = 65_534;
 
-  /** The next is (uid_t) -1. */
+  /** One below (uid_t) -1. */
   private static final long HIGHEST = 0xffff_fffeL;
 
   /** A certificate has to fit into a handshake. */
@@ -26,10 +25,10 @@ public record IdMap(List<Range> ranges) {
   private static final Pattern RANGE =
       Pattern.compile("([0-9]{1,10})(?:-([0-9]{1,10}))?(?:[=:]([0-9]{1,10}))?");
 
-  /** All as they are, but root. */
+  /** The identity mapping for all ids except root (root squash). */
   public static final IdMap WITHOUT_ROOT = new IdMap(List.of(new Range(1, 1, HIGHEST)));
 
-  /** So many numbers, from one of the client and one of the cluster on. */
+  /** Maps {@code count} consecutive ids, starting at the given client id and cluster id. */
   public record Range(long client, long cluster, long count) {
     public Range {
       if (client < 0
@@ -41,7 +40,6 @@ public record IdMap(List<Range> ranges) {
       }
     }
 
-    /** Of one number. */
     public static Range of(int client, int cluster) {
       return new Range(Integer.toUnsignedLong(client), Integer.toUnsignedLong(cluster), 1);
     }
@@ -55,7 +53,7 @@ public record IdMap(List<Range> ranges) {
     }
   }
 
-  /** Of what people write, {@code 1000=2001,1100-1199}, or of {@link #toString}. */
+  /** Parses user input such as {@code 1000=2001,1100-1199}, or the output of {@link #toString}. */
   public static IdMap parse(String text) {
     return new IdMap(
         Arrays.stream(text.split("[,/]", -1)).map(String::strip).map(IdMap::range).toList());
@@ -73,12 +71,12 @@ public record IdMap(List<Range> ranges) {
         first, m.group(3) == null ? first : Long.parseLong(m.group(3)), last - first + 1);
   }
 
-  /** Empty for one of the client that is not mapped. */
+  /** Returns the cluster id for a client id; empty if it is unmapped. */
   public OptionalInt find(int ofClient) {
     return move(ofClient, Range::client, Range::cluster);
   }
 
-  /** Whether that one of the client stands for one of the cluster, and no more. */
+  /** Whether the client id maps to exactly one cluster id. */
   public boolean isOfOne(int ofClient) {
     long id = Integer.toUnsignedLong(ofClient);
     return ranges.stream()
@@ -97,7 +95,7 @@ public record IdMap(List<Range> ranges) {
     return move(ofCluster, Range::cluster, Range::client).orElse(NOBODY);
   }
 
-  /** Whether the client can act as that one of the cluster. */
+  /** Whether the client can act as the given cluster id. */
   public boolean reaches(int ofCluster) {
     return ofCluster == NOBODY || move(ofCluster, Range::cluster, Range::client).isPresent();
   }
@@ -112,7 +110,7 @@ public record IdMap(List<Range> ranges) {
     return OptionalInt.empty();
   }
 
-  /** Without a sign that means something in the name of a certificate. */
+  /** Formats the map without characters that are special in a certificate's subject name. */
   @Override
   public String toString() {
     return ranges.stream()

@@ -5,10 +5,10 @@ import java.util.OptionalInt;
 import java.util.function.IntPredicate;
 
 /**
- * As whom a request is made, in the cluster's numbers. A guest that lies can name any user that its
- * key allows, so where it names none, what one of them may do is allowed.
+ * The user on whose behalf a request is made, in cluster ids. An untrusted client can claim any
+ * user that its key allows, so a request that names no user gets the permissions of all of them.
  *
- * @param name tells those of one key apart
+ * @param name distinguishes the identities of one key
  */
 public record Identity(String name, IntPredicate users, IntPredicate groups) {
   private static final Identity ROOT = new Identity("root", uid -> true, gid -> true);
@@ -16,7 +16,9 @@ public record Identity(String name, IntPredicate users, IntPredicate groups) {
       new Identity("nobody", uid -> uid == IdMap.NOBODY, gid -> gid == IdMap.NOBODY);
 
   /**
-   * @param uid as the guest numbers it
+   * Returns the identity of a user of a key.
+   *
+   * @param uid the client-side uid
    */
   public static Identity of(Grant grant, OptionalInt uid) {
     if (grant.users().isEmpty()) {
@@ -41,7 +43,7 @@ public record Identity(String name, IntPredicate users, IntPredicate groups) {
     return users.test(0);
   }
 
-  /** As root does everything. */
+  /** Whether this user owns the inode. Root counts as the owner of every inode. */
   public boolean owns(Attributes a) {
     return isRoot() || users.test(a.uid());
   }

@@ -6,9 +6,9 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
 
 /**
- * Who may do what, by POSIX and acl(5). Two things are more lenient than a kernel, since they keep
- * nobody out who lies: an owner may do what a chmod would allow, and nobody has less than the
- * others.
+ * Permission checks according to POSIX and acl(5). Two rules are more lenient than the kernel's,
+ * because a dishonest client could bypass them anyway: an owner may do whatever a chmod would
+ * allow, and every user has at least the permissions of "others".
  */
 public final class Permissions {
   private static final int SET_UID = 04000;
@@ -20,6 +20,8 @@ public final class Permissions {
   private Permissions() {}
 
   /**
+   * Whether the user has the given access to an inode.
+   *
    * @param wanted bits of {@link Rights}
    */
   public static boolean may(Identity who, Protection to, int wanted) {
@@ -32,25 +34,29 @@ public final class Permissions {
         .orElse(who.isIn(a.gid()) && (a.mode() >> 3 & wanted) == wanted);
   }
 
-  /** A program is read to be executed. */
+  /** Checks an open. Execute permission also allows reading, since a program is read to run it. */
   public static boolean mayOpen(Identity who, Protection to, int rights) {
     return may(who, to, rights)
         || (rights == Rights.READ && to.attributes().isRegular() && may(who, to, Rights.SEARCH));
   }
 
-  /** Others write to it only when it has lost its privileges. */
+  /**
+   * Whether the file is another user's setuid or setgid file. A write must clear those bits first.
+   */
   public static boolean isPrivilegedFor(Identity who, Attributes a) {
     return !who.owns(a)
         && ((a.mode() & SET_UID) != 0
             || (a.mode() & (SET_GID | GROUP_EXECUTE)) == (SET_GID | GROUP_EXECUTE));
   }
 
-  /** Whether it may take only its own names out of a directory. */
+  /** Whether the sticky bit limits the user to removing their own entries from the directory. */
   public static boolean isStickyFor(Identity who, Attributes directory) {
     return (directory.mode() & STICKY) != 0 && !who.owns(directory);
   }
 
-  /** Without set-group-id, of what is no directory and belongs to a group of others. */
+  /**
+   * Returns the mode for a non-directory, without setgid unless the user is in the file's group.
+   */
   public static int modeFor(Identity who, int mode, int group) {
     return who.isIn(group) ? mode : mode & ~SET_GID;
   }
@@ -80,7 +86,10 @@ public final class Permissions {
   }
 
   /**
-   * @param removes which a write does to the capabilities of a program
+   * Whether the user may set or remove an extended attribute.
+   *
+   * @param removes whether it is a removal. Writers may remove file capabilities, since a write
+   *     does so
    */
   public static boolean mayChangeXattr(Identity who, Protection to, Name name, boolean removes) {
     if (Acl.isName(name)) {

@@ -5,11 +5,11 @@ import io.troupe.actors.fs.XLocSet;
 import java.util.Optional;
 
 /**
- * What decides who may do what to an inode.
+ * The data that a permission check needs about an inode.
  *
- * @param acl empty where the mode says all
- * @param parent the directory that has it; 0 where that is not known, or several have
- * @param target what the name that was asked for leads to; 0 for nothing
+ * @param acl empty if the inode has only mode bits
+ * @param parent the parent directory; 0 if it is unknown or there are several
+ * @param target the inode that the looked-up name refers to; 0 if the name does not exist
  */
 public record Protection(
     Attributes attributes, byte[] acl, long parent, long target, Optional<XLocSet> xlocs) {

@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Users and groups on their way between a guest and the cluster.
+ * Translates uids and gids between an untrusted client and the cluster.
  *
- * @param otherGroup of what a mapped user makes in a group that is not
+ * @param otherGroup the group of inodes that a mapped user creates with an unmapped gid
  */
 public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
   public static Optional<Renumbering> of(Grant grant) {
@@ -27,7 +27,7 @@ public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
                     u.uids(), u.gids(), grant.isLogin() ? u.gids().toCluster(0) : IdMap.NOBODY));
   }
 
-  // ---- in
+  // ---- client to cluster
 
   public Caller in(Caller c) {
     boolean isKnown = uids.find(c.uid()).isPresent();
@@ -37,7 +37,9 @@ public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
         c.masked());
   }
 
-  /** Empty where it names somebody who is not mapped, but for who is shown as the owner. */
+  /**
+   * Translates a change; empty if it names an unmapped id other than the owner shown to the client.
+   */
   public Optional<AttributeChange> in(AttributeChange change, Attributes of) {
     OptionalInt uid = in(uids, change.uid(), of.uid());
     OptionalInt gid = in(gids, change.gid(), of.gid());
@@ -56,9 +58,7 @@ public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
     return wanted.getAsInt() == out(map, now) ? OptionalInt.of(now) : map.find(wanted.getAsInt());
   }
 
-  /**
-   * Of an ACL; empty where it names somebody who is not mapped or stands for several, or is none.
-   */
+  /** Translates an ACL; empty if it is malformed, or names an unmapped or ambiguous id. */
   public Optional<byte[]> in(byte[] acl) {
     return Acl.decode(acl)
         .filter(
@@ -70,9 +70,9 @@ public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
         .map(a -> a.renumbered(uids::toCluster, gids::toCluster).encode());
   }
 
-  // ---- out
+  // ---- cluster to client
 
-  /** Root stays root where nobody has that number. */
+  /** Translates an id. Root stays root if id 0 is unmapped on both sides. */
   private static int out(IdMap map, int id) {
     return id == 0 && !map.reaches(0) && map.find(0).isEmpty() ? 0 : map.toClient(id);
   }
@@ -83,7 +83,7 @@ public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
         .orElse(acl);
   }
 
-  /** Of whatever answer. */
+  /** Translates the owners in a reply of any type. */
   public Object out(Object value) {
     return switch (value) {
       case Attributes a -> out(a);

@@ -3,11 +3,11 @@ package io.troupe.actors.access;
 import java.util.List;
 
 /**
- * What a gate attaches to the deferred changes of a restricted key. The MRC authorizes each change
- * with it. Paths may lead through other partitions, so the gate checks those.
+ * The authorization context that a gate attaches to the deferred changes of a restricted key. The
+ * MRC authorizes each change with it. Paths may cross other partitions, so the gate checks those.
  *
  * @param grant see {@link Grant#words}
- * @param reachable existing inodes of the batch to which a path of the key leads
+ * @param reachable existing inodes of the batch that are reachable from the key's root
  */
 public record Restriction(String grant, List<Long> reachable) {
   public Restriction {

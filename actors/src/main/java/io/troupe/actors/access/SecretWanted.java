@@ -5,8 +5,8 @@ import io.troupe.actors.serialization.KryoSerializable;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * From an OSD to the node that has signed a capability. ENOENT where it has no key of that number,
- * or no more.
+ * An OSD's request for the secret with which a node signed a capability. Fails with ENOENT if the
+ * node has no secret of that number, or has discarded it.
  */
 public record SecretWanted(long keyNumber, ActorRef<Result<byte[]>> replyTo)
     implements KryoSerializable {}

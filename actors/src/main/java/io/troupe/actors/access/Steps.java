@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** For checks that follow each other until one fails. */
+/** Helpers for chaining asynchronous checks until the first one fails. */
 public final class Steps {
   private Steps() {}
 
@@ -22,7 +22,6 @@ public final class Steps {
     return failed(Errno.EACCES, detail);
   }
 
-  /** The value where that is so, else the error. */
   public static <T> CompletionStage<Result<T>> okIf(boolean isAllowed, T value, Errno otherwise) {
     return isAllowed ? ok(value) : failed(otherwise, "");
   }

@@ -1,8 +1,8 @@
 /**
- * What the key of a client allows ({@link io.troupe.actors.access.Grant}), and what an MRC signs
- * for OSDs on the strength of that ({@link io.troupe.actors.access.Capability}). The permission
- * rules are in {@link io.troupe.actors.access.ChangeAuthorizer}, which the gate, the MRC and mounts
- * share. {@code osd.access} checks capabilities.
+ * The permissions of a client key ({@link io.troupe.actors.access.Grant}), and the signed tokens
+ * that an MRC issues for OSDs on that basis ({@link io.troupe.actors.access.Capability}). The
+ * permission rules are in {@link io.troupe.actors.access.ChangeAuthorizer}, which the gate, the MRC
+ * and mounts share. {@code osd.access} checks capabilities.
  */
 @NullMarked
 package io.troupe.actors.access;

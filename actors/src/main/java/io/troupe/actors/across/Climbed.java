@@ -1,10 +1,12 @@
 package io.troupe.actors.across;
 
-/** How far the way from a directory to the root leads within one partition. */
+/** The result of walking from a directory towards the root within one partition. */
 public sealed interface Climbed {
-  /** To this directory: the one looked for, the root, or one in another partition. */
+  /**
+   * The walk ended at this directory: the one searched for, the root, or one in another partition.
+   */
   record To(long directory) implements Climbed {}
 
-  /** Another transaction, which has to end first, moves a directory on the way. */
+  /** Another transaction is moving a directory on the path, and must finish first. */
   record Held(TransactionId by) implements Climbed {}
 }

@@ -7,23 +7,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What one partition has to do for a change that concerns several. A share says what it expects to
- * find; where that is no longer so, it is refused with ESTALE, and the change looked at anew.
+ * One participant's operation in a cross-partition transaction. It includes the state that it
+ * expects. If that state has changed, the participant refuses with ESTALE and the change is planned
+ * again.
  */
 public sealed interface Share {
-  /** Stands for the inode that {@link Make} makes, whose number is not known before. */
+  /** Placeholder for the inode that {@link Make} creates, whose number is not known in advance. */
   long MADE = -1;
 
-  /** The number of the partition that it concerns. */
+  /** Returns the number of the participating partition. */
   int partition();
 
   /**
-   * A name of a directory.
+   * Changes a directory entry.
    *
-   * @param from the inode that it leads to; 0 where the name is free
-   * @param to the inode that it is to lead to; 0 where it is to go; where that is the same as
-   *     before, it is only to be so at the moment of the decision
-   * @param subdirectories by how many the directory has more afterwards
+   * @param from the inode that the name must refer to now; 0 if it must not exist
+   * @param to the new target; 0 removes the entry. If it equals {@code from}, the operation only
+   *     requires the entry to be unchanged at the commit decision
+   * @param subdirectories the change in the directory's number of subdirectories
    */
   record Entry(long directory, Name name, long from, long to, int subdirectories) implements Share {
     @Override
@@ -31,16 +32,16 @@ public sealed interface Share {
       return PartitionId.numberOf(directory);
     }
 
-    /** With the number of the inode that was made. */
+    /** Replaces {@link #MADE} with the number of the created inode. */
     public Entry leadingTo(long made) {
       return to == MADE ? new Entry(directory, name, from, made, subdirectories) : this;
     }
   }
 
   /**
-   * A new directory, which gets its name elsewhere.
+   * Creates a directory whose entry is in another partition.
    *
-   * @param newFileReplicas as its parent has it, see {@link
+   * @param newFileReplicas inherited from the parent, see {@link
    *     io.troupe.actors.volume.FileDescription}
    */
   record Make(
@@ -56,17 +57,17 @@ public sealed interface Share {
       trees = List.copyOf(trees);
     }
 
-    /** In no tree. */
+    /** For a directory outside all subtrees. */
     public Make(int partition, long parent, int mode, int uid, int gid, int newFileReplicas) {
       this(partition, parent, mode, uid, gid, newFileReplicas, List.of());
     }
   }
 
   /**
-   * One more name of something that is no directory.
+   * Adds a hard link to a non-directory.
    *
-   * @param directory that gets it; 0 of an earlier version
-   * @param trees the subtrees of that directory; absent from an earlier version
+   * @param directory the parent of the new link; 0 if an older release sent it
+   * @param trees the subtrees of that directory; absent if an older release sent it
    */
   record Link(long inode, @Added long directory, @Added Optional<List<Long>> trees)
       implements Share {
@@ -89,9 +90,9 @@ public sealed interface Share {
   }
 
   /**
-   * A name less of something that is no directory; with the last one it goes.
+   * Removes a link to a non-directory, and the inode with its last link.
    *
-   * @param directory that had it; 0 of an earlier version
+   * @param directory the parent of the link; 0 if an older release sent it
    * @param trees the subtrees of that directory
    */
   record Unlink(long inode, @Added long directory, @Added List<Long> trees) implements Share {
@@ -113,7 +114,7 @@ public sealed interface Share {
     }
   }
 
-  /** An empty directory goes. */
+  /** Removes an empty directory. */
   record RemoveDirectory(long inode) implements Share {
     @Override
     public int partition() {
@@ -122,10 +123,10 @@ public sealed interface Share {
   }
 
   /**
-   * Something gets another name.
+   * Updates an inode that is renamed.
    *
-   * @param parent the directory that has it then
-   * @param from the one that had it; 0 of an earlier version
+   * @param parent the new parent directory
+   * @param from the old parent; 0 if an older release sent it
    */
   record Move(long inode, long parent, @Added long from) implements Share {
     public Move(long inode, long parent) {

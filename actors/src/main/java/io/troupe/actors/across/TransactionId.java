@@ -3,12 +3,12 @@ package io.troupe.actors.across;
 import java.util.Comparator;
 
 /**
- * One attempt at a change that concerns several partitions. Of two that meet the lesser one, which
- * is the older, goes first.
+ * Identifies one attempt of a cross-partition transaction. In a conflict the smaller id, which is
+ * the older one, has priority.
  *
- * @param since milliseconds since 1970 at which the change was first tried; kept over its attempts
- * @param coordinator number of the partition that decides
- * @param nonce drawn at random for each attempt
+ * @param since time of the first attempt in epoch milliseconds; retries keep it
+ * @param coordinator number of the coordinating partition
+ * @param nonce random for each attempt
  */
 public record TransactionId(long since, int coordinator, long nonce)
     implements Comparable<TransactionId> {

@@ -1,15 +1,15 @@
 package io.troupe.actors.across;
 
-/** What a partition says to its share of a transaction, unless that cannot be. */
+/** A participant's reply to a prepare request that has not failed. */
 public sealed interface Vote {
   /**
-   * It will carry its share out or drop it, as it is told.
+   * The participant is prepared, and will commit or abort as the coordinator decides.
    *
-   * @param ticket names this promise: what is told later counts for no other
-   * @param made inode number of the directory that it made for the transaction, or 0
+   * @param ticket identifies this prepare; a decision applies only to the matching ticket
+   * @param made inode number of the directory created for the transaction, or 0
    */
   record Ready(long ticket, long made) implements Vote {}
 
-  /** Another transaction has to end first. */
+  /** A conflicting transaction must finish first. */
   record Held(TransactionId by) implements Vote {}
 }

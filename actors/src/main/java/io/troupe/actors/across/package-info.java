@@ -1,6 +1,6 @@
 /**
- * What the partitions of a volume tell each other about changes that concern several of them. Start
- * with {@link io.troupe.actors.across.Share}.
+ * Messages of the two-phase commit between the partitions of a volume. Start with {@link
+ * io.troupe.actors.across.Share}.
  */
 @NullMarked
 package io.troupe.actors.across;

@@ -10,19 +10,19 @@ import scala.concurrent.ExecutionContext;
 import scala.jdk.javaapi.FutureConverters;
 
 /**
- * Pekko's ask, but for the last step: what depends on the answer runs on the thread that answers.
- * The stage that {@link AskPattern} returns moves every dependent to the common pool, and waking a
- * thread of it costs as much as the rest of a lookup.
+ * A variant of Pekko's ask whose dependent stages run on the replying thread. The stage that {@link
+ * AskPattern} returns moves every dependent to the common pool, and waking a pool thread costs as
+ * much as the rest of a lookup.
  */
 public final class Asks {
   private Asks() {}
 
   /**
-   * Sends a message with an address for the answer in it.
+   * Sends a request that contains a reply address.
    *
-   * @return the answer, completed on the thread that gives it, an actor's for the most part: what
-   *     depends on it must not wait for anything. Fails with a {@link
-   *     java.util.concurrent.TimeoutException} after the limit
+   * @return the reply. It completes on the replying thread, usually an actor's, so dependent stages
+   *     must not block. Fails with a {@link java.util.concurrent.TimeoutException} after the
+   *     timeout
    */
   public static <M, R> CompletableFuture<R> ask(
       ActorRef<M> to, Function<ActorRef<R>, M> message, Duration limit, ActorSystem<?> system) {

@@ -1,4 +1,4 @@
-/** Asking an actor from outside of actors, without a change of threads on the way back. */
+/** Request-reply calls to actors from non-actor code, without a thread switch for the reply. */
 @NullMarked
 package io.troupe.actors.ask;
 

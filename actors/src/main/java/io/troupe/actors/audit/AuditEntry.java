@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Who did what to which file, or tried to.
+ * An audit log record of an operation on a file, successful or not.
  *
- * @param at by the clock of the MRC
- * @param detail what else the action was given, for people
- * @param errno 0 where it was done; {@link #BEGUN} where it concerns several partitions, and
- *     another entry follows
+ * @param at the time by the MRC's clock
+ * @param detail further arguments of the action, for display
+ * @param errno 0 on success; {@link #BEGUN} for a cross-partition operation, whose outcome follows
+ *     in another entry
  */
 public record AuditEntry(
     FileTime at,
@@ -32,10 +32,10 @@ public record AuditEntry(
     int errno) {
   public static final int BEGUN = -1;
 
-  /** The detail of a rename after which each name leads to what the other did. */
+  /** The detail of a rename that swaps two entries. */
   public static final String EXCHANGE = "exchange";
 
-  /** The place in this list is stored. */
+  /** The audited operation. Ordinals are persisted. */
   public enum Action {
     OPEN,
     WRITE,
@@ -63,14 +63,14 @@ public record AuditEntry(
     }
   }
 
-  /** That somebody opens a file, or gets a capability for it. */
+  /** Creates the entry for opening a file or obtaining a capability for it. */
   public static AuditEntry ofUse(Requester by, long inode, int rights) {
     String how =
         ((rights & Rights.READ) == 0 ? "" : "r") + ((rights & Rights.WRITE) == 0 ? "" : "w");
     return of(by, Action.OPEN, Target.of(inode), how);
   }
 
-  /** Of what clients ask a partition for; empty for what is not worth an entry. */
+  /** Creates the entry for a client request; empty if the request is not audited. */
   public static Optional<AuditEntry> of(Requester by, VolumeCommand.Repeatable command) {
     return switch (command) {
       case VolumeCommand.Durable c -> of(by, c.change());
@@ -109,7 +109,7 @@ public record AuditEntry(
     };
   }
 
-  /** One that is done; the MRC tells the time. */
+  /** Creates the entry for a successful action. The MRC sets the time. */
   public static AuditEntry of(Requester by, Action action, Target target, String detail) {
     return new AuditEntry(FileTime.EPOCH, by, action, target, Optional.empty(), detail, 0);
   }
@@ -145,7 +145,7 @@ public record AuditEntry(
     return new AuditEntry(time, by, action, target, to, detail, errno);
   }
 
-  /** With a further remark in its detail. */
+  /** Returns a copy with a remark appended to the detail. */
   public AuditEntry noting(String remark) {
     return new AuditEntry(at, by, action, target, to, (detail + " " + remark).strip(), errno);
   }
@@ -154,7 +154,7 @@ public record AuditEntry(
     return new AuditEntry(at, by, action, target, to, detail, number);
   }
 
-  /** With what it came to; what was made is its second target. */
+  /** Returns a copy with the operation's outcome. A created inode becomes the second target. */
   public AuditEntry endedWith(Result<?> result) {
     return switch (result) {
       case Result.Failed<?> f -> endedWith(f.errno().code());
@@ -166,7 +166,7 @@ public record AuditEntry(
     };
   }
 
-  /** Whether it gives a new inode its name. */
+  /** Whether the action creates an inode. */
   public boolean makes() {
     return action == Action.CREATE || action == Action.MKDIR || action == Action.SYMLINK;
   }

@@ -3,10 +3,10 @@ package io.troupe.actors.audit;
 import java.util.List;
 
 /**
- * Entries of one partition that follow each other.
+ * Consecutive entries of one partition's audit log.
  *
- * @param first the number of the first; later than was asked for where the log has dropped some
- * @param end the number that the next entry of the log will get
+ * @param first sequence number of the first entry; higher than requested if the log was trimmed
+ * @param end the sequence number that the log's next entry will get
  */
 public record AuditPage(long first, List<AuditEntry> entries, long end) {
   public AuditPage {

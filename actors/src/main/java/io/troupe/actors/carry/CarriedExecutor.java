@@ -16,9 +16,8 @@ import org.apache.pekko.dispatch.MonitorableThreadFactory;
 import org.apache.pekko.dispatch.ThreadPoolExecutorConfigurator;
 
 /**
- * The {@code executor} of a carried dispatcher: the pool that is configured beside it, but that
- * tasks which a {@link CarryingThread} gives to it while it carries something stay with that
- * thread.
+ * The {@code executor} of a caller-runs dispatcher. Tasks go to the configured pool, except that a
+ * {@link CarryingThread} in inline mode runs the tasks that it submits itself.
  *
  * <pre>
  *   carried.pool = "fork-join-executor", or "thread-pool-executor"
@@ -26,8 +25,8 @@ import org.apache.pekko.dispatch.ThreadPoolExecutorConfigurator;
  * </pre>
  *
  * <p>{@code actors-only} marks a disk dispatcher, whose actors a {@linkplain
- * CarryingThread#forPoller poller} does not run. Its own threads carry the disk work that its
- * actors set off, so a small request needs one thread from its arrival to its reply.
+ * CarryingThread#forPoller poller} does not run. Its own threads run the disk work of its actors
+ * inline, so a small request needs one thread from its arrival to its reply.
  */
 public final class CarriedExecutor extends ExecutorServiceConfigurator {
   private final ExecutorServiceConfigurator pool;
@@ -55,7 +54,7 @@ public final class CarriedExecutor extends ExecutorServiceConfigurator {
     return () -> new Carried(factory.createExecutorService(), actorsOnly);
   }
 
-  /** Makes carrying threads that are otherwise like those of Pekko's factory. */
+  /** Returns a factory of caller-runs threads that are configured like those of Pekko's factory. */
   private static ThreadFactory carrying(String id, ThreadFactory threads) {
     ThreadFactory named =
         threads instanceof MonitorableThreadFactory m ? m.withName(m.name() + "-" + id) : threads;

@@ -7,19 +7,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread that runs, one after the other, the tasks that its errand sets off in carried
- * dispatchers ({@link CarriedExecutor}), instead of waking threads of their pools for them. It goes
- * on when what it began is answered: an actor that is handed to a pool in between takes the next
- * request there, too. What is left when that takes too long goes to the pools.
+ * A thread that sequentially runs the tasks that it submits to caller-runs dispatchers ({@link
+ * CarriedExecutor}), instead of waking pool threads. It continues after its own request has been
+ * answered, because an actor that moved to a pool would process the next request there too. After a
+ * time limit, the remaining tasks go to the pools.
  *
- * <p>A step that blocks, such as the sync of a log, comes last, when no task is left: nobody waits
- * for what this thread holds back.
+ * <p>A blocking step, such as a log sync, runs only when no task is queued, so it delays no other
+ * work.
  */
 public final class CarryingThread extends Thread {
-  /** A create takes about ten; what is beyond is for a pool. */
+  /** A create needs about ten tasks. Tasks beyond this limit go to their pool. */
   static final int MAX_TASKS = 64;
 
-  /** How long it goes on before the pools take over; a blocking step may take it longer. */
+  /** Time limit after which the pools take over. A blocking step may exceed it. */
   static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private record Task(Runnable task, Executor pool) {}
@@ -39,9 +39,9 @@ public final class CarryingThread extends Thread {
   }
 
   /**
-   * Of somebody for whom more may come at any time.
+   * Creates a thread for a caller that may receive further requests at any time.
    *
-   * @param blocks whether it takes steps that block, too: what comes meanwhile has to wait
+   * @param blocks whether the thread also runs blocking steps, which delay those requests
    */
   public CarryingThread(Runnable run, String name, boolean blocks) {
     this(run, name, blocks, System::nanoTime);
@@ -54,8 +54,8 @@ public final class CarryingThread extends Thread {
   }
 
   /**
-   * Creates a thread that must never wait for a disk, such as a network poller. It takes no
-   * blocking steps, and leaves the actors of a disk dispatcher to their pool.
+   * Creates a thread that must never wait for a disk, such as a network poller. It runs no blocking
+   * steps, and leaves the actors of a disk dispatcher to their pool.
    */
   public static CarryingThread forPoller(Runnable run, String name) {
     CarryingThread thread = new CarryingThread(run, name, false);
@@ -64,8 +64,8 @@ public final class CarryingThread extends Thread {
   }
 
   /**
-   * Creates a thread of a disk dispatcher's pool. Only such a thread takes reads of the disk. It
-   * takes no actors of other dispatchers, because a hung disk would stop them too.
+   * Creates a thread of a disk dispatcher's pool. Only such a thread runs disk reads inline. It
+   * runs no actors of other dispatchers, because a hung disk would stop them too.
    */
   static CarryingThread forDiskPool(Runnable run, String name) {
     CarryingThread thread = new CarryingThread(run, name);
@@ -73,7 +73,9 @@ public final class CarryingThread extends Thread {
     return thread;
   }
 
-  /** Runs an errand, and also what that sets off if the calling thread is free to carry it. */
+  /**
+   * Runs an action, and also the tasks that it submits if the current thread can enter inline mode.
+   */
   public static void carryIfPossible(Runnable errand) {
     if (Thread.currentThread() instanceof CarryingThread t && !t.carrying) {
       t.carry(errand);
@@ -82,7 +84,7 @@ public final class CarryingThread extends Thread {
     }
   }
 
-  /** Runs an errand and what that sets off. To be called on this thread. */
+  /** Runs an action and the tasks that it submits. Must be called on this thread. */
   public void carry(Runnable errand) {
     if (Thread.currentThread() != this || carrying) {
       throw new IllegalStateException("for the thread itself, one errand at a time");
@@ -120,7 +122,7 @@ public final class CarryingThread extends Thread {
     try {
       task.task().run();
     } catch (Throwable t) {
-      // As if it had been thrown there: the pool has the handler for it.
+      // Rethrow in the pool, which has the exception handler.
       task.pool()
           .execute(
               () -> {
@@ -130,8 +132,8 @@ public final class CarryingThread extends Thread {
   }
 
   /**
-   * To be called before the calling thread waits for something: what it carries goes to the pools,
-   * since that may be what it would wait for.
+   * Moves the current thread's queued tasks to their pools. Call it before blocking, since the
+   * thread might otherwise wait for one of those tasks.
    */
   public static void beforeWaiting() {
     if (Thread.currentThread() instanceof CarryingThread t && t.carrying) {
@@ -150,7 +152,7 @@ public final class CarryingThread extends Thread {
     }
   }
 
-  /** Leaves a task to the calling thread, if that carries something. */
+  /** Queues a task on the current thread if it is in inline mode; returns whether it was queued. */
   public static boolean take(Runnable task, Executor pool) {
     return Thread.currentThread() instanceof CarryingThread t
         && !t.isOfDiskPool
@@ -168,7 +170,9 @@ public final class CarryingThread extends Thread {
         && t.add(mailbox, pool);
   }
 
-  /** Runs a read of the disk as the last step of the calling thread, or else in the pool. */
+  /**
+   * Runs a disk read as the current thread's blocking step if possible, and otherwise in the pool.
+   */
   public static void readLast(Runnable read, Executor pool) {
     Runnable inPool = () -> pool.execute(read);
     if (!(Thread.currentThread() instanceof CarryingThread t
@@ -179,11 +183,11 @@ public final class CarryingThread extends Thread {
   }
 
   /**
-   * Leaves a step that blocks to the calling thread, if that carries something.
+   * Queues a blocking step on the current thread if it is in inline mode.
    *
-   * @param here run by this thread when no task is left
-   * @param elsewhere run instead, when it does not come to that; does not block
-   * @return whether one of both will be run soon
+   * @param here runs on this thread when no task is left
+   * @param elsewhere runs instead if the thread does not get that far; must not block
+   * @return whether one of the two will run soon
    */
   public static boolean takeLast(Runnable here, Runnable elsewhere) {
     if (!(Thread.currentThread() instanceof CarryingThread t) || !t.carrying || !t.blocks) {

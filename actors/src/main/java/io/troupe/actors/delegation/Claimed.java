@@ -5,9 +5,9 @@ import io.troupe.actors.fs.FileTime;
 import java.util.List;
 
 /**
- * What a holder has alone, of what it has asked for, and how that is.
+ * The requested inodes for which exclusive delegations were granted, with their attributes.
  *
- * @param at what the MRC's clock showed
+ * @param at the time by the MRC's clock
  */
 public record Claimed(List<Attributes> inodes, FileTime at) {
   public Claimed {

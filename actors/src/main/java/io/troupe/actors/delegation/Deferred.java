@@ -18,16 +18,15 @@ import java.util.OptionalInt;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A change that a mount has answered by itself, because it held exclusive delegations for all that
- * the change concerns, and that it sends to the MRC later. Each records the state that the mount
- * saw, so that a change that arrives after the mount lost its delegations does not undo the work of
- * other clients.
+ * A metadata write-back change: a mount has acknowledged it locally under exclusive delegations,
+ * and sends it to the MRC later. Each records the state that the mount saw, so that a change that
+ * arrives after the mount lost its delegations does not undo the work of other clients.
  */
 public sealed interface Deferred {
-  /** For so long it may be handed over, and is carried out once. */
+  /** How long a change may still be flushed and is guaranteed to be applied only once. */
   Duration KEPT = Duration.ofDays(30);
 
-  /** When it was answered, by the clock of the MRC. */
+  /** Returns when the mount acknowledged the change, by the MRC's clock. */
   FileTime at();
 
   /** The inodes whose permissions decide whether a restricted key may do this. */
@@ -63,12 +62,12 @@ public sealed interface Deferred {
   }
 
   /**
-   * A new inode with its name.
+   * Creates an inode and its directory entry.
    *
-   * @param inode a {@link Reserved} one
-   * @param mode with its type
-   * @param xlocs of a regular file
-   * @param target of a symlink
+   * @param inode a {@link Reserved} inode number
+   * @param mode includes the file type
+   * @param xlocs present for a regular file
+   * @param target present for a symlink
    */
   record Make(
       FileTime at,
@@ -152,9 +151,9 @@ public sealed interface Deferred {
   }
 
   /**
-   * Of a directory only within its parent.
+   * Renames an entry. A directory can be renamed only within its parent.
    *
-   * @param replaced what had the new name; 0 for nothing
+   * @param replaced the inode that had the new name, or 0
    */
   record Rename(
       FileTime at,

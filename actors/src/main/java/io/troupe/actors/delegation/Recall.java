@@ -3,24 +3,27 @@ package io.troupe.actors.delegation;
 import java.util.List;
 
 /**
- * Takes delegations back. Its holder answers twice, see {@link
- * io.troupe.actors.volume.VolumeCommand.RenewTerm}: it has <i>heard</i> when it answers nobody by
- * them any more and the MRC has what it has deferred and written, and is <i>done</i> when its
- * kernel shows nothing of them either. Reads wait for the former, changes for the latter.
+ * Revokes delegations. The holder acknowledges in two stages, see {@link
+ * io.troupe.actors.volume.VolumeCommand.RenewTerm}. The recall is <i>acknowledged</i> when the
+ * holder has stopped serving from the delegations and the MRC has its deferred changes and writes.
+ * It is <i>done</i> when the kernel's caches are invalidated too. Reads wait for the first stage,
+ * changes for the second.
  *
- * @param subjects are held no more
- * @param alone inodes that it holds alone no more
+ * @param subjects the keys of the revoked delegations
+ * @param alone inodes whose delegations are no longer exclusive
  */
 public record Recall(long number, Cause cause, List<Long> subjects, List<Long> alone) {
-  /** Why. */
+  /** The reason for a recall. */
   public enum Cause {
-    /** The subjects are not as they were. */
+    /** The delegated names or inodes have changed. */
     CHANGED,
-    /** Somebody else wants to see the files. */
+    /** Another client wants to read the files. */
     WANTED,
-    /** The holder has too many; these were used least lately. */
+    /** The holder has too many delegations, and these are the least recently used. */
     ROOM,
-    /** The Volume has begun anew, and does not know what was held: all of the partition goes. */
+    /**
+     * The Volume has restarted and lost its table, so all delegations of the partition are revoked.
+     */
     ALL
   }
 

@@ -5,10 +5,10 @@ import io.troupe.actors.fs.XLocSet;
 import java.util.List;
 
 /**
- * Inode numbers that nobody else gets, one after the other.
+ * A range of consecutive inode numbers reserved for one client.
  *
- * @param places for each where its content goes, if it becomes a regular file
- * @param at what the MRC's clock showed
+ * @param places the data placement for each number, used if it becomes a regular file
+ * @param at the time by the MRC's clock
  */
 public record Reserved(long first, List<XLocSet> places, FileTime at) {
   public Reserved {

@@ -4,16 +4,16 @@ import io.troupe.actors.fs.Name;
 import java.util.OptionalLong;
 
 /**
- * What a delegation is of, as a number: an inode with all its attributes and its content, or one
- * name in a directory, there or not. Two that have the same number are recalled together, which
- * costs time and no more. All versions have to come to the same numbers.
+ * Computes the 64-bit keys of delegations. A key stands for an inode with its attributes and data,
+ * or for one name in a directory, whether or not it exists. Colliding keys are recalled together,
+ * which only costs time. All releases must compute the same keys.
  */
 public final class Subjects {
   private static final long OF_NAME = (1L << 40) - 1;
 
   private Subjects() {}
 
-  /** That of an inode is its number; this is that of a name. */
+  /** Returns the key of a name. The key of an inode is its number. */
   public static long ofName(long directory, Name name) {
     long h = directory * 0x9e3779b97f4a7c15L;
     for (byte b : name.bytes()) {
@@ -22,17 +22,17 @@ public final class Subjects {
     return firstIn(directory) | ((h ^ (h >>> 32)) & OF_NAME);
   }
 
-  /** No name in a directory is a lower one. Few other directories have the same. */
+  /** Returns the lower bound of the keys of a directory's names. Few directories share a prefix. */
   public static long firstIn(long directory) {
     return Long.MIN_VALUE | ((directory * 0x9e3779b97f4a7c15L) & ~OF_NAME);
   }
 
-  /** Of a name {@link #firstIn} its directory; of an inode nothing. */
+  /** Returns the {@link #firstIn} value for a name's key; empty for an inode's key. */
   public static OptionalLong firstBeside(long subject) {
     return subject < 0 ? OptionalLong.of(subject & ~OF_NAME) : OptionalLong.empty();
   }
 
-  /** One of {@code 1 << bits} places, for tables that several subjects share. */
+  /** Hashes a key to one of {@code 1 << bits} table slots, which several keys may share. */
   public static int slot(long subject, int bits) {
     return (int) ((subject * 0x9e3779b97f4a7c15L) >>> (Long.SIZE - bits));
   }

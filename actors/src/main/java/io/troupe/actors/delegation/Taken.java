@@ -4,13 +4,13 @@ import io.troupe.actors.serialization.Added;
 import java.util.List;
 
 /**
- * What has become of {@link Deferred} changes.
+ * The MRC's acknowledgement of a batch of {@link Deferred} changes.
  *
- * @param upTo the number of the last one that need not come again
+ * @param upTo the sequence number of the last change that need not be resent
  * @param conflicts why changes were refused, for the log
- * @param isWelcome false where the MRC has no room for more
- * @param refusedFrom the number from which on the changes of the batch are refused; 0 if none is,
- *     or if an older MRC answers
+ * @param isWelcome false if the MRC has no space for more
+ * @param refusedFrom the sequence number from which the batch was refused; 0 if nothing was, or if
+ *     an older MRC replies
  */
 public record Taken(long upTo, List<String> conflicts, boolean isWelcome, @Added long refusedFrom) {
   public Taken {

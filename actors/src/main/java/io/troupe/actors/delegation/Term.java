@@ -3,11 +3,12 @@ package io.troupe.actors.delegation;
 import java.util.List;
 
 /**
- * The time in which a Volume knows what a holder has, and waits for it.
+ * A delegation lease: the period in which a Volume tracks a holder's delegations and waits for its
+ * recalls.
  *
- * @param number what was held under another one counts no more
- * @param millis so long from the question on delegations may be used
- * @param recalls that may not have come through
+ * @param number identifies the lease; delegations held under another number are void
+ * @param millis how long delegations may be used, counted from when the request was sent
+ * @param recalls recalls that the holder may have missed
  */
 public record Term(long number, int millis, List<Recall> recalls) {
   public Term {

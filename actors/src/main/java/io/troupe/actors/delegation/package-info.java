@@ -1,8 +1,8 @@
 /**
- * What MRCs and holders of delegations say to each other. A delegation is the promise that a client
- * hears of a change before anybody is told that it is done: {@link
- * io.troupe.actors.delegation.Subjects} says of what, {@link io.troupe.actors.delegation.Term} for
- * how long, and a {@link io.troupe.actors.delegation.Recall} takes it back.
+ * Messages between MRCs and delegation holders. A delegation guarantees that its holder is notified
+ * of a change before the change is acknowledged. {@link io.troupe.actors.delegation.Subjects}
+ * identifies what it covers, {@link io.troupe.actors.delegation.Term} is its lease, and a {@link
+ * io.troupe.actors.delegation.Recall} revokes it.
  */
 @NullMarked
 package io.troupe.actors.delegation;

@@ -4,11 +4,11 @@ import java.time.Instant;
 import java.util.Objects;
 
 /**
- * What a node runs.
+ * The software version that a node runs.
  *
- * @param version of Troupe, for people
- * @param protocol the newest {@link Protocol} that it speaks
- * @param started when the node started; the DIR recognizes a restart by it
+ * @param version the Troupe release, for display
+ * @param protocol the newest {@link Protocol} that the node supports
+ * @param started when the node started; the DIR detects a restart by it
  */
 public record Build(String version, int protocol, Instant started) {
   private static final Build THIS =
@@ -22,7 +22,9 @@ public record Build(String version, int protocol, Instant started) {
     return THIS;
   }
 
-  /** For a node of this process, which can restart while the process keeps running. */
+  /**
+   * Returns the build of a node in this process, which can restart while the process keeps running.
+   */
   public static Build ofNodeStartedAt(Instant started) {
     return new Build(THIS.version, THIS.protocol, started);
   }

@@ -12,13 +12,13 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** What the DIR is asked: registry of services, catalog of volumes. */
+/** Requests to the DIR, the registry of services and volumes. */
 public sealed interface DirectoryCommand {
   /**
-   * Registers the node, or renews its registration; sent every second.
+   * Registers the node or renews its registration; sent every second.
    *
-   * @param known the newest view that the node has: it is told what has changed since
-   * @param clock what the node's clock shows
+   * @param known the node's newest view; the reply contains the changes since then
+   * @param clock the node's current time
    */
   record Heartbeat(
       ServiceRecord service,
@@ -26,23 +26,22 @@ public sealed interface DirectoryCommand {
       ActorRef<DirectoryNews> replyTo,
       @Added Optional<Instant> clock)
       implements DirectoryCommand {
-    /** Of a node that does not tell its time. */
+    /** Creates a heartbeat without the node's time. */
     public Heartbeat(ServiceRecord service, ViewVersion known, ActorRef<DirectoryNews> replyTo) {
       this(service, known, replyTo, Optional.empty());
     }
   }
 
-  /** Asks what has changed since that view. */
+  /** Requests the changes since the given view. */
   record GetNews(ViewVersion known, ActorRef<DirectoryNews> replyTo) implements DirectoryCommand {}
 
   /**
-   * Makes a volume and answers when it can be used.
+   * Creates a volume and replies when it is usable. Fails with EEXIST if the name is taken, ENOENT
+   * if the volume was removed before it became usable, and EAGAIN if too few OSDs or MRCs are
+   * online or too many requests are pending.
    *
-   * @param name 1..255 bytes of UTF-8 without slash, control characters or '@'; EEXIST where it is
-   *     taken, ENOENT where the volume was removed before it could be used, EAGAIN where too few
-   *     OSDs or MRCs are online or too much is under way
-   * @param metadataReplicas on how many MRCs its metadata are kept, 1..7; EINVAL where there are
-   *     not so many
+   * @param name 1..255 bytes of UTF-8 without slash, control characters or '@'
+   * @param metadataReplicas how many MRCs store its metadata, 1..7; EINVAL if there are fewer
    * @param partitions over how many partitions its directories are spread, 1..64
    * @param requestId random, or 0. From {@link Protocol#RESILIENCE} on, a request that repeats it
    *     gets the same volume instead of EEXIST
@@ -65,7 +64,7 @@ public sealed interface DirectoryCommand {
       this(name, policy, metadataReplicas, partitions, replyTo, 0);
     }
 
-    /** All in one partition. */
+    /** Requests a volume with a single partition. */
     public CreateVolume(
         String name,
         VolumePolicy policy,
@@ -76,67 +75,66 @@ public sealed interface DirectoryCommand {
   }
 
   /**
-   * Removes a volume with everything in it. ENOENT where there is none of that name, EAGAIN where
-   * too many wait for that already.
+   * Removes a volume and all its files. Fails with ENOENT if it does not exist, and EAGAIN if too
+   * many requests are already waiting.
    */
   record RemoveVolume(String name, ActorRef<Result<Done>> replyTo) implements DirectoryCommand {}
 
   /**
-   * Changes when a volume's metadata are on the disk. Answered when that is noted; nodes and
-   * clients go by it when they have heard of it. ENOENT where there is no such volume, EAGAIN while
-   * a node runs an earlier version.
+   * Changes a volume's metadata durability. The DIR replies once it has recorded the setting; nodes
+   * and clients apply it when they learn of it. Fails with ENOENT if the volume does not exist, and
+   * EAGAIN while a node runs an older release.
    */
   record ChangeDurability(
       String volume, MetadataDurability durability, ActorRef<Result<Done>> replyTo)
       implements DirectoryCommand {}
 
-  /** Switches something of a volume on or off; otherwise as {@link ChangeDurability}. */
+  /** Enables or disables a volume feature; otherwise like {@link ChangeDurability}. */
   record ChangeFeature(
       String volume, VolumeFeature feature, boolean isOn, ActorRef<Result<Done>> replyTo)
       implements DirectoryCommand {}
 
   /**
-   * Gives up what lies on a node that is lost for good: nobody waits any more for its part of
-   * deletions. ENOENT where there is no such node, EBUSY where it is online. A node that comes back
-   * all the same registers itself anew.
+   * Decommissions a permanently lost node, so that deletions stop waiting for it. Fails with ENOENT
+   * if the node is unknown, and EBUSY if it is online. If the node does return, it registers again.
    */
   record GiveUpNode(NodeId node, ActorRef<Result<Done>> replyTo) implements DirectoryCommand {}
 
   /**
-   * Has an OSD hold nothing any more, or lets it hold something again. Answered when that is noted:
-   * its places in sets of OSDs go to others one after the other, and new files to others at once.
-   * ENOENT where there is no such OSD, EAGAIN while a node runs an earlier version.
+   * Starts or cancels the drain of an OSD. The DIR replies once it has recorded the request. New
+   * files then go to other OSDs, and the OSD is replaced in its replica sets one by one. Fails with
+   * ENOENT if the OSD is unknown, and EAGAIN while a node runs an older release.
    *
-   * @param drains whether it is to hold nothing
+   * @param drains true to start, false to cancel
    */
   record DrainOsd(NodeId node, boolean drains, ActorRef<Result<Done>> replyTo)
       implements DirectoryCommand {}
 
   /**
-   * Changes who keeps a partition, or who of them is its master. Answered when that is noted; the
-   * partition's master does it then, whatever fails meanwhile, and {@link GetPartitions} tells how
-   * far it is. To ask for what is so already is no error. ENOENT where there is no such volume or
-   * partition, EINVAL where the nodes cannot be, EAGAIN where they cannot be now.
+   * Changes the members or the master of a partition. The DIR replies once it has recorded the
+   * request. The partition's master then carries it out, even across failures, and {@link
+   * GetPartitions} reports the progress. Requesting the current state is not an error. Fails with
+   * ENOENT if the volume or partition does not exist, EINVAL if the nodes are not eligible, and
+   * EAGAIN if they are temporarily not eligible.
    */
   record ChangePartition(
       String volume, int partition, PartitionChange change, ActorRef<Result<Done>> replyTo)
       implements DirectoryCommand {}
 
-  /** Asks for all partitions that have a log of their own, as their masters told lately. */
+  /** Requests the status of all replicated partitions, as last reported by their masters. */
   record GetPartitions(ActorRef<Result<List<PartitionStatus>>> replyTo)
       implements DirectoryCommand {}
 
   /**
-   * Changes who keeps the directory, or who of them serves it; otherwise as {@link
-   * ChangePartition}. EINVAL where one node keeps it without a log.
+   * Changes the members or the master of the DIR; otherwise like {@link ChangePartition}. Fails
+   * with EINVAL if the DIR is not replicated.
    */
   record ChangeKeepers(PartitionChange change, ActorRef<Result<Done>> replyTo)
       implements DirectoryCommand {}
 
   /**
-   * Makes the sets of OSDs that files with so many copies need, as far as there are none; a volume
-   * that begins with them has them made likewise. EINVAL where there are not so many OSDs, EAGAIN
-   * where not so many are online.
+   * Creates any missing replica sets for files with the given replica count, as creating such a
+   * volume does. Fails with EINVAL if there are too few OSDs, and EAGAIN if too few are online.
    *
    * @param replicas 1..7
    * @param width over how many sets a file is striped
@@ -144,10 +142,10 @@ public sealed interface DirectoryCommand {
   record MakeSets(int replicas, int width, ActorRef<Result<Done>> replyTo)
       implements DirectoryCommand {}
 
-  /** Asks who keeps the directory, and how far each of them is. */
+  /** Requests the DIR's members and their replication progress. */
   record GetKeepers(ActorRef<Result<KeepersStatus>> replyTo) implements DirectoryCommand {}
 
-  /** From a node each second: the partitions that it is master of. */
+  /** Reports the partitions that a node is master of; sent every second. */
   record ReportPartitions(
       NodeId master, List<PartitionStatus> partitions, ActorRef<Handovers> replyTo)
       implements DirectoryCommand {

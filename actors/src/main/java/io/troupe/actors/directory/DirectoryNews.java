@@ -7,19 +7,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What has changed in the DIR between two views: what a node hears each second grows with what
- * happens, not with the cluster.
+ * The delta between two views of the DIR. It keeps heartbeat replies proportional to the rate of
+ * change instead of the cluster size.
  *
- * @param since the view that it is added to, or any later one; {@link ViewVersion#NONE}: this is
- *     all that there is
- * @param version what it leads to
- * @param services new or changed
- * @param goneServices registered no more
- * @param volumes new or changed
- * @param goneVolumes in the catalog no more
- * @param keepers as in {@link DirectoryView}
- * @param protocol the same
- * @param sets new or changed
+ * @param since the oldest view that the delta applies to; {@link ViewVersion#NONE} for a full view
+ * @param version the resulting view
+ * @param services new or changed services
+ * @param goneServices services that are no longer registered
+ * @param volumes new or changed volumes
+ * @param goneVolumes volumes that were removed
+ * @param keepers the DIR's members, as in {@link DirectoryView}
+ * @param protocol the cluster's protocol number
+ * @param sets new or changed replica sets
  */
 public record DirectoryNews(
     ViewVersion since,
@@ -39,7 +38,7 @@ public record DirectoryNews(
     goneVolumes = List.copyOf(goneVolumes);
   }
 
-  /** Of a cluster that uses the first protocol. */
+  /** Creates a delta for a cluster that uses the first protocol. */
   public DirectoryNews(
       ViewVersion since,
       ViewVersion version,
@@ -60,7 +59,7 @@ public record DirectoryNews(
         List.of());
   }
 
-  /** Nothing has changed. */
+  /** Returns an empty delta. */
   public static DirectoryNews none(ViewVersion known) {
     return new DirectoryNews(
         known, known, List.of(), List.of(), List.of(), List.of(), Optional.empty());

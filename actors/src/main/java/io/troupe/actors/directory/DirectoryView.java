@@ -12,11 +12,11 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * All that the DIR knows, at one moment.
+ * A snapshot of the DIR's registry: the cluster map.
  *
- * @param keepers the nodes on which the directory is; empty where one keeps it without a log
+ * @param keepers the DIR's members; empty if the DIR is not replicated
  * @param protocol the {@link Protocol} that the cluster uses
- * @param sets of OSDs
+ * @param sets the replica sets
  */
 public record DirectoryView(
     ViewVersion version,
@@ -35,7 +35,7 @@ public record DirectoryView(
     sets = List.copyOf(sets);
   }
 
-  /** Without sets of OSDs. */
+  /** Creates a view without replica sets. */
   public DirectoryView(
       ViewVersion version,
       List<ServiceStatus> services,
@@ -45,7 +45,7 @@ public record DirectoryView(
     this(version, services, volumes, keepers, protocol, List.of());
   }
 
-  /** Of a cluster that uses the first protocol. */
+  /** Creates a view of a cluster that uses the first protocol. */
   public DirectoryView(
       ViewVersion version,
       List<ServiceStatus> services,
@@ -54,7 +54,7 @@ public record DirectoryView(
     this(version, services, volumes, keepers, Protocol.FIRST);
   }
 
-  /** Of a directory that one node keeps. */
+  /** Creates a view of an unreplicated DIR. */
   public DirectoryView(
       ViewVersion version, List<ServiceStatus> services, List<VolumeRecord> volumes) {
     this(version, services, volumes, Optional.empty(), Protocol.FIRST);
@@ -69,12 +69,12 @@ public record DirectoryView(
     return Optional.empty();
   }
 
-  /** False, too, of one that is not registered. */
+  /** Whether the node is registered and online. */
   public boolean isOnline(NodeId node) {
     return service(node).filter(ServiceStatus::online).isPresent();
   }
 
-  /** Members that may still fail before most are away; negative where they are. */
+  /** Returns how many more members can fail without loss of quorum; negative if quorum is lost. */
   public long spare(OsdSet set) {
     return set.keepers().spare(this::isOnline);
   }
@@ -92,7 +92,7 @@ public record DirectoryView(
             .count();
   }
 
-  /** The same for a replica set, whose witnesses do not count. */
+  /** Counts the complete online replicas of a replica set. Witnesses do not count. */
   public long completeReplicas(OsdSet set, Optional<PartitionStatus> status) {
     return status.isPresent()
         ? completeReplicas(set.keepers(), status)
@@ -110,9 +110,9 @@ public record DirectoryView(
   }
 
   /**
-   * Whether a set may give up the blocks that only this OSD has. One of two replicas can hold the
-   * only copy of acknowledged writes, so there a long absence is not enough: it must be
-   * decommissioned.
+   * Whether a set may treat the blocks that only this OSD has as lost. One of two replicas can hold
+   * the only copy of acknowledged writes, so in such a set a long absence is not enough: the OSD
+   * must be decommissioned.
    */
   public boolean isLost(int set, NodeId osd) {
     boolean mayHoldOnlyCopy = set(set).filter(OsdSet::needsWitness).isPresent();
@@ -123,7 +123,7 @@ public record DirectoryView(
 
   /**
    * Whether a set's members stop waiting for an OSD's blocks. After a forced recovery, the lost
-   * OSDs have no vote but stay wanted until there are replacements.
+   * OSDs have no vote but remain target members until they are replaced.
    */
   public boolean hasLeftForGood(OsdSet set, NodeId osd) {
     if (!set.keepers().wanted().contains(osd)) {
@@ -133,7 +133,10 @@ public record DirectoryView(
         && service(osd).filter(s -> s.record().isGivenUp()).isPresent();
   }
 
-  /** One that is being removed only where there is no other: its name may have been used again. */
+  /**
+   * Finds a volume by name. A volume that is being removed comes last, since its name may be
+   * reused.
+   */
   public Optional<VolumeRecord> volume(String name) {
     return volumes.stream()
         .filter(v -> v.name().equals(name))
@@ -149,7 +152,7 @@ public record DirectoryView(
     return Optional.empty();
   }
 
-  /** Who keeps a partition of a volume, or the log of a set of OSDs. */
+  /** Returns the membership of a volume's partition or of a replica set's log. */
   public Optional<PartitionRecord> partition(PartitionId id) {
     int set = OsdSet.ofLog(id);
     return set == 0
@@ -166,14 +169,15 @@ public record DirectoryView(
     return Optional.empty();
   }
 
-  /** The sets of OSDs in which a node has a place, or gets one. */
+  /** Returns the replica sets of which a node is a current or future member. */
   public List<OsdSet> setsOf(NodeId node) {
     return sets.stream().filter(s -> s.keepers().keepers().contains(node)).toList();
   }
 
   /**
-   * Whether what a group with these members keeps may be in danger: one of them is away or lacks
-   * something; or they are two, which can never lose any, and some set changes or misses a member.
+   * Whether the data of a group with these members may be at risk. That is so if a member is
+   * offline or incomplete. A group of two, which tolerates no failure, is also at risk while any
+   * set is changing its membership or has an offline member.
    */
   public boolean endangers(List<MemberStatus> members) {
     return members.stream().anyMatch(m -> !m.isWhole() || isAway(m.node()))
@@ -187,15 +191,12 @@ public record DirectoryView(
     return service(node).filter(ServiceStatus::online).isEmpty();
   }
 
-  /** This view or the other: replies may overtake each other. */
+  /** Returns the newer of two views, since replies may arrive out of order. */
   public DirectoryView newerOf(DirectoryView other) {
     return version.compareTo(other.version) >= 0 ? this : other;
   }
 
-  /**
-   * This view with what has changed since. News that are older, or for a view that this one has not
-   * reached, change nothing.
-   */
+  /** Applies a delta. A delta that is stale, or based on a view newer than this one, is ignored. */
   public DirectoryView with(DirectoryNews news) {
     if (version.compareTo(news.version()) >= 0) {
       return this;

@@ -3,5 +3,5 @@ package io.troupe.actors.directory;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 
-/** The master of a partition is to hand it over to another one of its members. */
+/** Instructs a partition's master to transfer leadership to another member. */
 public record Handover(PartitionId partition, NodeId to) {}

@@ -4,10 +4,10 @@ import io.troupe.actors.id.NodeId;
 import java.util.List;
 
 /**
- * Who keeps the directory, as the node tells that serves it.
+ * The membership of the DIR, as reported by its master.
  *
- * @param keepers who does, and who is wanted
- * @param members how far they are, and those who are being filled
+ * @param keepers the current and target members
+ * @param members the progress of each member, including those being backfilled
  */
 public record KeepersStatus(NodeId master, PartitionRecord keepers, List<MemberStatus> members) {
   public KeepersStatus {

@@ -4,11 +4,11 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.serialization.Added;
 
 /**
- * How far one of those is who keep a partition, or the directory.
+ * The replication progress of one member of a partition, a replica set or the DIR.
  *
- * @param votes whether it counts for a majority; it does not while it is being filled
- * @param percent of what there is, 0..100; 100: all but what is on its way
- * @param secondsLeft until it has everything, as fast as it was so far; 0 where that is not known
+ * @param votes whether it counts towards a quorum; false during backfill
+ * @param percent the share of the data that it has, 0..100; 100 ignores data in flight
+ * @param secondsLeft estimated time to catch up at the rate so far; 0 if unknown
  * @param isWitness whether it stores only the log and index of a replica set
  */
 public record MemberStatus(
@@ -18,7 +18,7 @@ public record MemberStatus(
     this(node, votes, percent, secondsLeft, false);
   }
 
-  /** One of which nobody knows how fast it is. */
+  /** Creates a status without a time estimate. */
   public MemberStatus(NodeId node, boolean votes, int percent) {
     this(node, votes, percent, 0);
   }

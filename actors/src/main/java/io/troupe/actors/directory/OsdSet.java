@@ -10,15 +10,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Several OSDs that keep the same content: to files one OSD, which the death of a node does not
- * end. Its index has a log as a partition of a volume has one, and goes by the name of one.
+ * A replica set: OSDs that store the same data. To files it appears as one OSD that survives node
+ * failures. Its index has a replicated log like that of a partition, and a partition id.
  *
- * @param number from 1 on
- * @param keepers who keeps it, with a log of their own
- * @param begins the directory has added it by itself, and nobody serves it yet: new files go to the
- *     others. Who does not know this uses it some seconds early, and its clients wait for as long
- * @param witnesses those of the keepers that vote and store the index, but no blocks. A witness can
- *     be promoted to a replica; a replica has to leave the set before it can become a witness
+ * @param number starts at 1
+ * @param keepers the membership of the set's replication group
+ * @param begins whether the DIR has added the set automatically and it is not served yet, so new
+ *     files go to other sets. A node that does not know this flag uses the set a few seconds early,
+ *     and its clients wait that long
+ * @param witnesses the members that vote and store the index, but no blocks. A witness can be
+ *     promoted to a replica; a replica has to leave the set before it can become a witness
  */
 public record OsdSet(
     int number, PartitionRecord keepers, @Added boolean begins, @Added List<NodeId> witnesses) {
@@ -27,7 +28,7 @@ public record OsdSet(
 
   private static final int PART_HEALING = 4;
 
-  /** Of no volume that there is. */
+  /** The volume id in the partition ids of set logs. No real volume has it. */
   private static final VolumeId SETS = new VolumeId(OsdId.ofSet(0).uuid());
 
   public OsdSet {
@@ -39,16 +40,16 @@ public record OsdSet(
     this(number, keepers, begins, List.of());
   }
 
-  /** One that may get files. */
+  /** Creates a set that is ready for new files. */
   public OsdSet(int number, PartitionRecord keepers) {
     this(number, keepers, false);
   }
 
   /**
-   * How many sets may get copies anew at a time, which takes from what clients get: each concerns
-   * the OSD that serves it, and the one that is filled.
+   * Returns how many sets may recover concurrently. Each recovery takes bandwidth from clients on
+   * the set's master and on the backfill target.
    *
-   * @param osds that are online
+   * @param osds the number of online OSDs
    */
   public static int healedAtOnce(int osds) {
     return Math.max(2, osds / PART_HEALING);
@@ -63,12 +64,12 @@ public record OsdSet(
     return INDICES + number + ".";
   }
 
-  /** How the log of a set is called. */
+  /** Returns the partition id of a set's log. */
   public static PartitionId log(int number) {
     return new PartitionId(SETS, number);
   }
 
-  /** The set of which that is the log; 0 of a partition of a volume. */
+  /** Returns the number of the set whose log has this id; 0 for a partition of a volume. */
   public static int ofLog(PartitionId partition) {
     return partition.volume().equals(SETS) ? partition.number() : 0;
   }
@@ -81,7 +82,7 @@ public record OsdSet(
     return new OsdSet(number, keepers, now, witnesses);
   }
 
-  /** The wanted members that store blocks. */
+  /** Returns the target members that store blocks. */
   public List<NodeId> replicas() {
     return witnesses.isEmpty()
         ? keepers.wanted()
@@ -93,7 +94,7 @@ public record OsdSet(
     return keepers.keepers().contains(node) && !witnesses.contains(node);
   }
 
-  /** The wanted member that stores no blocks. */
+  /** Returns the target member that stores no blocks. */
   public Optional<NodeId> witness() {
     return witnesses.stream().filter(keepers.wanted()::contains).findFirst();
   }
@@ -103,7 +104,7 @@ public record OsdSet(
     return replicas().size() == 2;
   }
 
-  /** This set with other wanted members. A witness among {@code replicas} is promoted. */
+  /** Returns a copy with other target members. A witness among {@code replicas} is promoted. */
   public OsdSet wanting(List<NodeId> replicas, Optional<NodeId> witness) {
     return new OsdSet(
         number,

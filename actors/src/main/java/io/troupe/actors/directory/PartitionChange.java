@@ -2,17 +2,17 @@ package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
 
-/** What people want of those who keep a partition, or the directory. */
+/** An operator's request to change the members or the master of a partition or of the DIR. */
 public sealed interface PartitionChange {
-  /** One more keeps it. */
+  /** Adds a member. */
   record Add(NodeId node) implements PartitionChange {}
 
-  /** One fewer does. */
+  /** Removes a member. */
   record Remove(NodeId node) implements PartitionChange {}
 
-  /** One in the place of another, which may be lost for good. */
+  /** Replaces a member, which may be permanently lost. */
   record Replace(NodeId node, NodeId by) implements PartitionChange {}
 
-  /** That one of them is to be master. */
+  /** Transfers leadership to the given member. */
   record MoveMaster(NodeId to) implements PartitionChange {}
 }

@@ -6,14 +6,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Who keeps one partition of a volume, or the directory itself. With a log of its own the truth
- * about that is in the log; the catalog follows it, and says who is wanted.
+ * The membership of a partition or of the DIR. For a replicated group the log is authoritative; the
+ * DIR's catalog follows it and holds the target membership.
  *
- * @param view raised with each change of the members; 0: one MRC keeps it alone, without a
- *     replicated log
- * @param members the nodes that keep it; with a log of its own a majority of them has each change,
- *     and one at a time is master
- * @param wanted who is to keep it; its master sees to that
+ * @param view incremented by each membership change; 0 for a single MRC without a replicated log
+ * @param members the current members. In a replicated group a majority stores each change, and one
+ *     member at a time is master
+ * @param wanted the target members, which the master works towards
  */
 public record PartitionRecord(int view, List<NodeId> members, List<NodeId> wanted) {
   public PartitionRecord {
@@ -25,17 +24,17 @@ public record PartitionRecord(int view, List<NodeId> members, List<NodeId> wante
     }
   }
 
-  /** One of a new volume. */
+  /** Returns the initial membership of a new volume's partition. */
   public static PartitionRecord first(List<NodeId> members) {
     return new PartitionRecord(members.size() > 1 ? 1 : 0, members, members);
   }
 
-  /** Whether it has a log that its members keep together. */
+  /** Whether the members share a replicated log. */
   public boolean isReplicated() {
     return view > 0;
   }
 
-  /** Whether those keep it who are wanted. */
+  /** Whether the current members equal the target members. */
   public boolean isSettled() {
     return members.containsAll(wanted) && wanted.containsAll(members);
   }
@@ -45,14 +44,14 @@ public record PartitionRecord(int view, List<NodeId> members, List<NodeId> wante
     return members.stream().filter(isOnline).count() - (members.size() / 2 + 1);
   }
 
-  /** Everybody who may keep it now or soon: whoever asks for its master has to ask all of them. */
+  /** Returns the current and the target members. A master lookup must query all of them. */
   public List<NodeId> keepers() {
     return isSettled()
         ? members
         : Stream.concat(members.stream(), wanted.stream()).distinct().toList();
   }
 
-  /** The same, to be kept by others. */
+  /** Returns a copy with other target members. */
   public PartitionRecord wanting(List<NodeId> nodes) {
     return new PartitionRecord(view, members, nodes);
   }

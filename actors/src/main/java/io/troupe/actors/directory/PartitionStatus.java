@@ -7,13 +7,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A partition with a log of its own, as its master tells of it.
+ * The status of a replicated partition, as reported by its master.
  *
- * @param epoch under which it serves: who tells of a newer one is master now
- * @param view number of the members, as in {@link PartitionRecord}
- * @param members who keeps it, and who is being filled
- * @param bytes that each member has of it beside the log; 0 where that is not known
- * @param files that have content in a set of OSDs; counted only while a copy is missing
+ * @param epoch the master's epoch; the report with the highest epoch is from the current master
+ * @param view the membership version, as in {@link PartitionRecord}
+ * @param members all members, including those being backfilled
+ * @param bytes the data size per member, without the log; 0 if unknown
+ * @param files the number of files with data in a replica set; counted only while a replica is
+ *     missing
  */
 public record PartitionStatus(
     PartitionId partition,
@@ -27,7 +28,7 @@ public record PartitionStatus(
     members = List.copyOf(members);
   }
 
-  /** One whose files nobody has counted. */
+  /** Creates a status without a file count. */
   public PartitionStatus(
       PartitionId partition,
       NodeId master,
@@ -38,7 +39,7 @@ public record PartitionStatus(
     this(partition, master, epoch, view, members, bytes, Optional.empty());
   }
 
-  /** One of which nobody says how large it is. */
+  /** Creates a status without a size. */
   public PartitionStatus(
       PartitionId partition, NodeId master, long epoch, int view, List<MemberStatus> members) {
     this(partition, master, epoch, view, members, 0);

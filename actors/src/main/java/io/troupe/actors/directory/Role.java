@@ -2,14 +2,16 @@ package io.troupe.actors.directory;
 
 import java.util.Locale;
 
-/** What a node does for the cluster; one process may play all roles. */
+/** A service that a node provides. One process may have all roles. */
 public enum Role {
   DIR,
   MRC,
   OSD,
   GATEWAY;
 
-  /** As written on the command line, in the configuration and as the role of the cluster member. */
+  /**
+   * Returns the name used on the command line, in the configuration and as the Pekko cluster role.
+   */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
   }

@@ -6,25 +6,23 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One node as it registers itself, again with every heartbeat. One without any role is lost for
- * good: somebody has said so.
+ * A node's registration, repeated in every heartbeat. A record without roles marks a decommissioned
+ * node.
  *
  * @param address {@code host:port} of the node's Artery transport
  * @param stream present on OSDs
- * @param capacityBytes of the file system under the data directory
- * @param freeBytes of it what an unprivileged writer could use
- * @param build empty where a version registered it that did not say so
- * @param zone what may fail together, a rack or a site; empty: each host for itself
- * @param onlyHere bytes of content of which this OSD has the only copy; empty where it does not
- *     know, or is none
- * @param filesOnlyHere how many files these are of; told by an OSD that drains, once it has counted
- * @param damagedObjects that it serves, and of which no copy can be read any more
- * @param requestPort of its host, where clients ask by connections of their own; 0: nowhere
- * @param stays why none of its only copies goes to another one, though it drains; empty where some
- *     do, or none is left
- * @param loadMibPerSecond what an OSD has lately read from its disk and written to it; 0 where it
- *     does not say
- * @param officePort of its host, where it renews keys; 0: nowhere
+ * @param capacityBytes size of the file system that holds the data directory
+ * @param freeBytes space there that is available to an unprivileged writer
+ * @param build empty if the node's release does not report it
+ * @param zone the failure domain, such as a rack or site; if empty, the host is the domain
+ * @param onlyHere bytes of which this OSD has the only replica; empty if unknown or not an OSD
+ * @param filesOnlyHere the number of files with such data; reported by a draining OSD once counted
+ * @param damagedObjects objects that it serves and that have no readable replica
+ * @param requestPort the port for direct client connections; 0 if none
+ * @param stays why a draining OSD cannot migrate any of its unreplicated data; empty if the drain
+ *     makes progress or is complete
+ * @param loadMibPerSecond an OSD's recent disk throughput, reads plus writes; 0 if not reported
+ * @param officePort the port of the certificate authority, which renews keys; 0 if none
  * @param storageFault why a running OSD cannot keep its replicas, which then move to other OSDs
  */
 public record ServiceRecord(
@@ -44,14 +42,14 @@ public record ServiceRecord(
     @Added int loadMibPerSecond,
     @Added int officePort,
     @Added Optional<String> storageFault) {
-  /** Of its space; who has less free takes a place in a set only where no other can. */
+  /** An OSD with less than a tenth of its space free joins a set only if no other OSD can. */
   private static final int PART_FREE = 10;
 
   public ServiceRecord {
     roles = List.copyOf(roles);
   }
 
-  /** One whose storage works. */
+  /** Creates a record without a storage fault. */
   public ServiceRecord(
       NodeId node,
       List<Role> roles,
@@ -87,7 +85,7 @@ public record ServiceRecord(
         Optional.empty());
   }
 
-  /** One that issues no keys. */
+  /** Creates a record of a node that issues no keys. */
   public ServiceRecord(
       NodeId node,
       List<Role> roles,
@@ -121,7 +119,7 @@ public record ServiceRecord(
         0);
   }
 
-  /** One that has nothing to do. */
+  /** Creates a record without disk load. */
   public ServiceRecord(
       NodeId node,
       List<Role> roles,
@@ -153,7 +151,7 @@ public record ServiceRecord(
         0);
   }
 
-  /** One that does not drain, or has begun to. */
+  /** Creates a record without a blocked drain. */
   public ServiceRecord(
       NodeId node,
       List<Role> roles,
@@ -183,7 +181,7 @@ public record ServiceRecord(
         Optional.empty());
   }
 
-  /** One of which all can be read. */
+  /** Creates a record without damaged objects or a request port. */
   public ServiceRecord(
       NodeId node,
       List<Role> roles,
@@ -210,7 +208,7 @@ public record ServiceRecord(
         0);
   }
 
-  /** One that has not counted its files. */
+  /** Creates a record without a file count. */
   public ServiceRecord(
       NodeId node,
       List<Role> roles,
@@ -234,7 +232,7 @@ public record ServiceRecord(
         Optional.empty());
   }
 
-  /** One that is in no zone, and has nothing of its own. */
+  /** Creates a record without a zone or unreplicated data. */
   public ServiceRecord(
       NodeId node,
       List<Role> roles,
@@ -246,7 +244,7 @@ public record ServiceRecord(
     this(node, roles, address, stream, capacityBytes, freeBytes, build, "", Optional.empty());
   }
 
-  /** One that does not say what it runs. */
+  /** Creates a record without build information. */
   public ServiceRecord(
       NodeId node,
       List<Role> roles,
@@ -257,22 +255,22 @@ public record ServiceRecord(
     this(node, roles, address, stream, capacityBytes, freeBytes, Optional.empty());
   }
 
-  /** The name or number of its host. */
+  /** Returns the host name or IP address. */
   public String host() {
     return address.substring(0, Math.max(0, address.lastIndexOf(':')));
   }
 
-  /** Whether it can take copies of what others have. */
+  /** Whether the node has enough free space to take further replicas. */
   public boolean hasRoom() {
     return freeBytes > capacityBytes / PART_FREE;
   }
 
-  /** The newest {@link Protocol} that it speaks. */
+  /** Returns the newest {@link Protocol} that the node supports. */
   public int protocol() {
     return build.map(Build::protocol).orElse(Protocol.FIRST);
   }
 
-  /** The same, lost for good. */
+  /** Returns a copy that marks the node as decommissioned. */
   public ServiceRecord givenUp() {
     return new ServiceRecord(node, List.of(), address, Optional.empty(), 0, 0);
   }

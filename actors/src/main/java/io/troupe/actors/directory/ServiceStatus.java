@@ -5,11 +5,11 @@ import io.troupe.actors.serialization.Added;
 /**
  * A registered node as the DIR sees it.
  *
- * @param online the last heartbeat is recent enough
- * @param silentMillis since the last heartbeat
- * @param clockAheadSeconds how far its clock is ahead of the DIR's, negative behind
- * @param drains an OSD that is to hold nothing any more: it gets nothing new
- * @param gone an OSD that is lost, or was silent for so long that nobody waits for it
+ * @param online whether the last heartbeat is recent enough
+ * @param silentMillis time since the last heartbeat
+ * @param clockAheadSeconds how far its clock is ahead of the DIR's; negative if it is behind
+ * @param drains whether it is a draining OSD, which gets no new data
+ * @param gone whether it is an OSD that is lost, or has been silent too long to wait for
  */
 public record ServiceStatus(
     ServiceRecord record,
@@ -18,13 +18,13 @@ public record ServiceStatus(
     @Added long clockAheadSeconds,
     @Added boolean drains,
     @Added boolean gone) {
-  /** One that is to stay. */
+  /** Creates the status of a node that is neither draining nor lost. */
   public ServiceStatus(
       ServiceRecord record, boolean online, long silentMillis, long clockAheadSeconds) {
     this(record, online, silentMillis, clockAheadSeconds, false, false);
   }
 
-  /** One whose clock is right. */
+  /** Creates the status of a node without clock skew. */
   public ServiceStatus(ServiceRecord record, boolean online, long silentMillis) {
     this(record, online, silentMillis, 0);
   }

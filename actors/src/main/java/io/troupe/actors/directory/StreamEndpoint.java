@@ -3,11 +3,11 @@ package io.troupe.actors.directory;
 import io.troupe.actors.serialization.Added;
 
 /**
- * Where an OSD listens for object streams.
+ * The addresses at which an OSD accepts object streams.
  *
- * @param hostId tells hosts apart: equal where both ends may share memory
- * @param driverDirectory of the OSD's embedded media driver, for clients of the same host
- * @param udp {@code host:port} for clients of other hosts
+ * @param hostId identifies the host; processes with equal ids can share memory
+ * @param driverDirectory the directory of the OSD's embedded media driver, for local clients
+ * @param udp {@code host:port} for remote clients
  * @param responsePort the UDP port on that host from which clients fetch their replies; 0 for an
  *     OSD of release 0.2 or earlier, which sends them to a port of the client
  */

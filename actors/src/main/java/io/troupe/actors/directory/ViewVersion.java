@@ -9,7 +9,7 @@ import java.util.Comparator;
  * @param number grows with every view since that start
  */
 public record ViewVersion(long incarnation, long number) implements Comparable<ViewVersion> {
-  /** Older than any that a DIR gives out. */
+  /** Older than every view that a DIR publishes. */
   public static final ViewVersion NONE = new ViewVersion(0, 0);
 
   private static final Comparator<ViewVersion> ORDER =

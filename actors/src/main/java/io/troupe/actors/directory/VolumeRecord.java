@@ -10,13 +10,13 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * One volume of the catalog.
+ * A volume's entry in the DIR's catalog.
  *
- * @param partitions of its tree, by number; the first holds the root directory
+ * @param partitions indexed by partition number; the first holds the root directory
  */
 public record VolumeRecord(
     VolumeId id, String name, VolumePolicy policy, List<PartitionRecord> partitions, State state) {
-  /** Where a volume is in its life. */
+  /** The lifecycle state of a volume. */
   public enum State {
     CREATING,
     ACTIVE,
@@ -30,7 +30,7 @@ public record VolumeRecord(
     }
   }
 
-  /** Empty where the volume has no partition of that number. */
+  /** Returns the partition with the given number, if it exists. */
   public Optional<PartitionRecord> partition(int number) {
     return number < partitions.size() ? Optional.of(partitions.get(number)) : Optional.empty();
   }
@@ -40,12 +40,12 @@ public record VolumeRecord(
     return IntStream.range(0, partitions.size()).mapToObj(n -> new PartitionId(id, n)).toList();
   }
 
-  /** The MRC nodes that keep any part of its metadata, or are about to, each once. */
+  /** Returns the distinct MRCs that are current or target members of any partition. */
   public List<NodeId> members() {
     return partitions.stream().flatMap(p -> p.keepers().stream()).distinct().toList();
   }
 
-  /** With one partition kept otherwise. */
+  /** Returns a copy with one partition's membership replaced. */
   public VolumeRecord with(int number, PartitionRecord partition) {
     List<PartitionRecord> next = new ArrayList<>(partitions);
     next.set(number, partition);

@@ -1,6 +1,6 @@
 package io.troupe.actors.errors;
 
-/** The value of a request that succeeded and has nothing else to say. */
+/** The result of a successful request that returns no value. */
 public enum Done {
   DONE
 }

@@ -36,11 +36,15 @@ public enum Errno {
   EDEADLK(35, "locks would wait for each other"),
   ENOLCK(37, "no locks available"),
 
-  /** Of object streams alone, since not every node knows it: another OSD of the set is to serve. */
+  /**
+   * Another OSD of the set is to serve the request. Used only on object streams, since not every
+   * node knows it.
+   */
   EREMCHG(78, "served elsewhere"),
 
   /**
-   * Of object streams alone, to who has said that it can be referred: another OSD has the bytes.
+   * Redirects a read to another OSD that has the data. Used only on object streams, for clients
+   * that accept redirects.
    */
   EREMOTE(66, "kept elsewhere, too");
 
@@ -57,7 +61,7 @@ public enum Errno {
     return code;
   }
 
-  /** What it means, for people. */
+  /** Returns a human-readable description. */
   public String words() {
     return words;
   }
@@ -70,10 +74,7 @@ public enum Errno {
     }
   }
 
-  /**
-   * The error of that number; {@link #EIO} for one that Troupe never sends, since an unknown
-   * failure of a peer is a failure all the same.
-   */
+  /** Returns the error with the given number, or {@link #EIO} if the number is unknown. */
   public static Errno ofCode(int code) {
     Errno e = code > 0 && code < BY_CODE.length ? BY_CODE[code] : null;
     return e == null ? EIO : e;

@@ -1,8 +1,6 @@
 package io.troupe.actors.errors;
 
-/**
- * A failed {@link Result} where an exception is the way to say it: the Java client, failed stages.
- */
+/** A failed {@link Result} as an exception, used by the Java client and in failed stages. */
 public final class FsException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -19,7 +17,7 @@ public final class FsException extends RuntimeException {
     return errno;
   }
 
-  /** Names the thing and the cause; may be empty. */
+  /** Returns the affected object and the cause; may be empty. */
   public String detail() {
     return detail;
   }

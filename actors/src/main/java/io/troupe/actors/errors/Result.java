@@ -3,9 +3,9 @@ package io.troupe.actors.errors;
 import java.util.function.Function;
 
 /**
- * What a request came to: a value, or a failure that callers are expected to handle.
+ * The outcome of a request: a value, or a failure that callers are expected to handle.
  *
- * @param <T> the value's type; {@link Done} where there is nothing to say
+ * @param <T> the value's type; {@link Done} if there is no value
  */
 public sealed interface Result<T> {
   /** Success. */
@@ -14,10 +14,10 @@ public sealed interface Result<T> {
   /**
    * Failure; the request changed nothing unless its documentation says otherwise.
    *
-   * @param detail names the thing and the cause, for logs and for people; may be empty
+   * @param detail the affected object and the cause, for logs and users; may be empty
    */
   record Failed<T>(Errno errno, String detail) implements Result<T> {
-    /** The same failure, of a request with another type of value. */
+    /** Converts this failure to a result of another value type. */
     public <U> Failed<U> as() {
       return new Failed<>(errno, detail);
     }

@@ -1,5 +1,5 @@
 /**
- * Expected failures as values: {@link io.troupe.actors.errors.Result} with an {@link\n *
+ * Expected failures as values: {@link io.troupe.actors.errors.Result} with an {@link
  * io.troupe.actors.errors.Errno}.
  */
 @NullMarked

@@ -12,17 +12,18 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * What a File entity, the live side of one file, is asked: who has it open, truncation, deletion on
- * the last close. It runs beside the Volume entity of the file's partition.
+ * Messages to a File entity, which handles one file's opens, truncation, and deletion on the last
+ * close. It runs on the node of its partition's Volume entity.
  */
 public sealed interface FileCommand {
-  /** What is answered, in the end. */
+  /** A command that gets a reply. */
   sealed interface Asked extends FileCommand, Refusable {}
 
   /**
-   * From the Volume entity, which counts as many as it may: counts one more open of the session.
+   * Counts one more open by the session. The Volume entity sends it when its own open table is
+   * full.
    *
-   * @param operation where the session may ask for it again, which counts once
+   * @param operation present if the session may retry; retries count once
    */
   record Open(
       ActorRef<SessionEvent> session,
@@ -30,17 +31,19 @@ public sealed interface FileCommand {
       ActorRef<Result<FileDescription>> replyTo)
       implements Asked {}
 
-  /** From the Volume entity, which does not count it: takes one open of the session back. */
+  /**
+   * Releases one open of the session. The Volume entity sends it for opens that it does not track.
+   */
   record Close(ActorRef<SessionEvent> session, ActorRef<Result<Done>> replyTo) implements Asked {}
 
   /**
-   * Sets the length, on all OSDs and in the namespace; what was cut never shows again. It is
-   * carried out once, as {@link io.troupe.actors.volume.VolumeCommand.Once} has it. EAGAIN while an
-   * OSD of the file does not answer: nothing is cut before all do.
+   * Sets the length on all OSDs and in the namespace; truncated data never reappears. Retries are
+   * deduplicated as for {@link io.troupe.actors.volume.VolumeCommand.Once}. Fails with EAGAIN while
+   * an OSD of the file is unreachable: nothing is truncated until all respond.
    *
-   * @param session whose truncate it is, if it has the file open
-   * @param writtenBytes up to where that session has written, or is writing, told to the Volume or
-   *     not; it writes nothing behind that before it is answered
+   * @param session the truncating session, if it has the file open
+   * @param writtenBytes the end of that session's completed and in-flight writes, whether or not
+   *     reported to the Volume. The session writes nothing beyond it until the reply
    */
   record Truncate(
       Attempt attempt,
@@ -50,12 +53,12 @@ public sealed interface FileCommand {
       ActorRef<Result<FileDescription>> replyTo)
       implements Asked {}
 
-  /** Describes the file when no cut of it is pending any more. */
+  /** Describes the file once no truncate is pending. */
   record FinishCut(ActorRef<Result<FileDescription>> replyTo) implements Asked {}
 
   /**
-   * From the Volume entity, which has begun anew: the session counts as having it open at least so
-   * often, and not once more for each time that this is told.
+   * Raises the session's open count to at least the given number. Idempotent; sent by a restarted
+   * Volume entity.
    *
    * @param opens at least 1
    */
@@ -63,26 +66,28 @@ public sealed interface FileCommand {
       implements Asked {}
 
   /**
-   * From an OSD: what it had of the file is at another one. Answered when the file's record says
-   * so; ENOENT where the file is gone.
+   * An OSD's report that its part of the file has migrated to another OSD. The reply follows when
+   * the file's record is updated; ENOENT if the file is deleted.
    */
   record Moved(OsdId from, ActorRef<Result<Noted>> replyTo) implements Asked {}
 
   /**
-   * Has the content moved to where so many OSDs keep it, while the file is in use; answers how far
-   * that is. To be asked again until it is done: then the next part of a striped file is begun.
+   * Migrates the data online to the given replica count, and replies with the progress. The caller
+   * must poll until it is done, because polling starts the next part of a striped file.
    *
    * @param copies 1..7
    */
   record SetReplicas(int copies, ActorRef<Result<ReplicasStatus>> replyTo) implements Asked {}
 
   /**
-   * The same for a single OSD that is to have nothing of the file any more: what it has goes to
-   * another one, and has one copy as before.
+   * Like {@link SetReplicas}, but migrates the file's unreplicated data from one OSD to another.
    */
   record MoveFrom(OsdId osd, ActorRef<Result<ReplicasStatus>> replyTo) implements Asked {}
 
-  /** From the Volume entity: the last name is gone; release the inode at the last close, or now. */
+  /**
+   * The Volume entity's notice that the last link was removed. The inode is released at the last
+   * close, or at once if the file is not open.
+   */
   record Unlinked() implements FileCommand {}
 
   /** Messages of the entity to itself; they never leave its node. */

@@ -1,8 +1,8 @@
 package io.troupe.actors.file;
 
 /**
- * The MRC has on its disk where the content of a file is now.
+ * Confirms that the MRC has persisted the new location of a file's data.
  *
- * @param isOpen somebody has the file open who may still come to the place that it had before
+ * @param isOpen whether a client has the file open and may still use the old location
  */
 public record Noted(boolean isOpen) {}

@@ -1,15 +1,17 @@
 package io.troupe.actors.file;
 
 /**
- * How far a file's content is on its way to as many OSDs as were asked for.
+ * The progress of a file's migration to a new replica count.
  *
- * @param parts that the file has, one for each OSD that it is striped over
- * @param done those that are where they are to be
- * @param copiedBytes of the part that is under way, or was just before; mirrored writes do not
+ * @param parts the number of parts, one for each OSD that the file is striped over
+ * @param done the parts that are at their target
+ * @param copiedBytes bytes copied of the current or just finished part; mirrored writes do not
  *     count, and the number starts from 0 again if an OSD restarts
  */
 public record ReplicasStatus(int parts, int done, long copiedBytes) {
-  /** The same, where nothing of the next part is copied yet. */
+  /**
+   * Returns this status, with the previous byte count if nothing of the next part is copied yet.
+   */
   public ReplicasStatus withCopied(long bytesBefore) {
     return copiedBytes > 0 ? this : new ReplicasStatus(parts, done, bytesBefore);
   }

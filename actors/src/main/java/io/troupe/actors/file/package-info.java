@@ -1,5 +1,5 @@
 /**
- * The protocol of the File entity: the live side of one file. Start with {@link\n *
+ * The protocol of the File entity, which holds the runtime state of one file. Start with {@link
  * io.troupe.actors.file.FileCommand}.
  */
 @NullMarked

@@ -9,27 +9,27 @@ import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 
 /**
- * An access control list, see acl(5); the value of two extended attributes, little endian, as the
- * kernel has it ({@code posix_acl_xattr.h}).
+ * A POSIX access control list, see acl(5). It is stored in one of two extended attributes, in the
+ * kernel's little-endian format ({@code posix_acl_xattr.h}).
  *
  * <pre>
  *   | version 2 (u32) | each entry: tag (u16) | permissions (u16) | user or group (u32) |
  * </pre>
  *
- * <p>That of an inode has the same permissions as its mode: whoever changes one changes the other.
+ * <p>An inode's access ACL and its mode must agree, so a change to one also changes the other.
  */
 public record Acl(List<Entry> entries) {
-  /** Who may do what to an inode. */
+  /** The attribute that holds an inode's access ACL. */
   public static final Name ACCESS = Name.of("system.posix_acl_access");
 
-  /** What new inodes in a directory begin with. */
+  /** The attribute that holds a directory's default ACL, which new inodes inherit. */
   public static final Name DEFAULT = Name.of("system.posix_acl_default");
 
   private static final int VERSION = 2;
   private static final int VERSION_BYTES = 4;
   private static final int ENTRY_BYTES = 8;
 
-  /** The kernel reads no more than a page of them. */
+  /** The kernel reads at most one page of entries. */
   private static final int MOST_ENTRIES = 511;
 
   private static final int OWNER = 0x01;
@@ -46,9 +46,9 @@ public record Acl(List<Entry> entries) {
   private static final int ALL_BITS = 0777;
 
   /**
-   * One line of what getfacl(1) prints.
+   * One line of getfacl(1) output.
    *
-   * @param id of a user or group that is named; else of no meaning
+   * @param id the named user or group; unused for other tags
    */
   public record Entry(int tag, int permissions, int id) {
     private Entry with(int other) {
@@ -56,7 +56,7 @@ public record Acl(List<Entry> entries) {
     }
   }
 
-  /** A list and the mode that goes with it; no list where the mode says all. */
+  /** An ACL and the matching mode. The ACL is empty if the mode alone expresses it. */
   public record Made(Optional<Acl> acl, int mode) {}
 
   public Acl {
@@ -67,7 +67,7 @@ public record Acl(List<Entry> entries) {
     return name.equals(ACCESS) || name.equals(DEFAULT);
   }
 
-  /** Empty for what is none. */
+  /** Decodes an attribute value; empty if it is not a valid ACL. */
   public static Optional<Acl> decode(byte[] value) {
     ByteBuffer in = ByteBuffer.wrap(value).order(ByteOrder.LITTLE_ENDIAN);
     if (value.length < VERSION_BYTES
@@ -96,8 +96,8 @@ public record Acl(List<Entry> entries) {
   }
 
   /**
-   * Entries stand in the order of their tags. Owner, group and others are there once; so is a mask,
-   * where somebody is named.
+   * Checks that entries are sorted by tag, that owner, group and others occur once, and that named
+   * entries come with a mask.
    */
   private boolean isValid() {
     if (entries.size() > MOST_ENTRIES) {
@@ -125,17 +125,17 @@ public record Acl(List<Entry> entries) {
     return entries.stream().anyMatch(e -> e.tag() == MASK);
   }
 
-  /** What the group's bits of a mode stand for: all but the owner and others, where it is there. */
+  /** Returns the tag that the mode's group bits correspond to: the mask if there is one. */
   private int tagOfGroupBits() {
     return hasMask() ? MASK : GROUP;
   }
 
-  /** With the permissions of a mode. */
+  /** Returns this ACL after a chmod to the given mode. */
   public Acl withMode(int mode) {
     return changed(mode, 0);
   }
 
-  /** With those of a mode, and such of its own as are kept. */
+  /** Applies a mode. The bits in {@code kept} are granted only if the entry already has them. */
   private Acl changed(int mode, int kept) {
     int ofGroup = tagOfGroupBits();
     return new Acl(
@@ -150,12 +150,12 @@ public record Acl(List<Entry> entries) {
             .toList());
   }
 
-  /** What a new inode in a directory with this default begins with, made with that mode. */
+  /** Returns the ACL and mode of an inode created with the given mode under this default ACL. */
   public Made ofNew(int mode) {
     return changed(mode, RWX).made(mode);
   }
 
-  /** This list of an inode, whose mode says the same. */
+  /** Returns this access ACL together with the mode updated to match it. */
   public Made made(int mode) {
     int ofGroup = tagOfGroupBits();
     int bits = 0;
@@ -171,10 +171,10 @@ public record Acl(List<Entry> entries) {
   }
 
   /**
-   * Whether it gives all these permissions to one of some users or groups, beside the owner and
-   * others.
+   * Whether a named-user or group entry grants all the permissions to one of the given users or
+   * groups.
    *
-   * @param group that of the inode
+   * @param group the inode's group
    */
   public boolean grants(int permissions, IntPredicate users, IntPredicate groups, int group) {
     int mask =
@@ -192,7 +192,7 @@ public record Acl(List<Entry> entries) {
                     || (e.tag() == OTHER_GROUP && groups.test(e.id())));
   }
 
-  /** With other numbers for those that it names. */
+  /** Returns a copy with the ids of named users and groups translated. */
   public Acl renumbered(IntUnaryOperator users, IntUnaryOperator groups) {
     return new Acl(
         entries.stream()

@@ -6,16 +6,16 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * What {@code stat(2)} tells of an inode.
+ * The attributes of an inode, as in {@code stat(2)}.
  *
  * @param mode file type and permission bits, as {@code st_mode}
- * @param rdev device number of a device node, in the kernel's encoding; 0 else
- * @param sizeBytes length of a file, of a symlink's target; 0 for directories
- * @param truncateEpoch counts the file's truncates; orders sizes: the size of a higher epoch is
- *     newer, within an epoch the larger one
- * @param btime when it was made; empty for what an earlier version has made
- * @param trees directories at or above it that have a quota or a client's key of their own;
- *     ascending
+ * @param rdev device number of a device node, in the kernel's encoding; otherwise 0
+ * @param sizeBytes length of a file or of a symlink's target; 0 for directories
+ * @param truncateEpoch counts the file's truncates. A size with a higher epoch is newer; within an
+ *     epoch the larger size is newer
+ * @param btime creation time; empty for inodes created by an older release
+ * @param trees roots of the enclosing subtrees (directories with a quota or restricted key),
+ *     possibly including this inode; ascending
  */
 public record Attributes(
     long inode,
@@ -31,17 +31,17 @@ public record Attributes(
     FileTime ctime,
     @Added Optional<FileTime> btime,
     @Added List<Long> trees) {
-  /** Keeps byte offsets well within what objects and sizes can be counted in. */
+  /** The maximum file size. It keeps object numbers and sizes far from overflow. */
   public static final long MAX_SIZE_BYTES = 1L << 53;
 
-  /** So many may lie within each other. */
+  /** The maximum nesting depth of subtrees. */
   public static final int MAX_TREES = 8;
 
   public Attributes {
     trees = List.copyOf(trees);
   }
 
-  /** Of something that lies in no tree. */
+  /** Creates the attributes of an inode outside all subtrees. */
   public Attributes(
       long inode,
       int mode,
@@ -71,7 +71,7 @@ public record Attributes(
         List.of());
   }
 
-  /** Of something of which nobody knows when it was made. */
+  /** Creates attributes without a creation time. */
   public Attributes(
       long inode,
       int mode,
@@ -99,7 +99,7 @@ public record Attributes(
         Optional.empty());
   }
 
-  /** All components, to make another one that differs in some. */
+  /** A mutable copy, for deriving modified attributes. */
   private static final class Copy {
     private final Attributes from;
     int mode;
@@ -153,7 +153,7 @@ public record Attributes(
     return copy.made();
   }
 
-  /** The same, made at that time. */
+  /** Returns a copy with the given creation time. */
   public Attributes madeAt(FileTime time) {
     return with(c -> c.btime = Optional.of(time));
   }

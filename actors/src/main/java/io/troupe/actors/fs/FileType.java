@@ -31,7 +31,7 @@ public enum FileType {
     return bits >>> 12;
   }
 
-  /** The type in a mode. Throws {@link IllegalArgumentException} where there is none. */
+  /** Returns the type in a mode, or throws {@link IllegalArgumentException} if it has none. */
   public static FileType ofMode(int mode) {
     return switch (mode & MASK) {
       case 0010000 -> FIFO;

@@ -11,7 +11,7 @@ public final class Name implements Comparable<Name> {
   /** NAME_MAX of {@code limits.h}. */
   public static final int MAX_BYTES = 255;
 
-  /** Stands for that of a file which has none yet: no entry can be called so. */
+  /** Placeholder for a file that has no name yet. It is not a valid entry name. */
   public static final Name NONE = of("/");
 
   private final byte[] bytes;
@@ -20,7 +20,7 @@ public final class Name implements Comparable<Name> {
     this.bytes = bytes;
   }
 
-  /** A name of these bytes, which are handed over. Validity is the receiver's to judge. */
+  /** Creates a name that takes ownership of the array. The bytes are not validated. */
   public static Name of(byte[] bytes) {
     return new Name(bytes);
   }
@@ -76,7 +76,7 @@ public final class Name implements Comparable<Name> {
     return Arrays.hashCode(bytes);
   }
 
-  /** For people: bytes that are not UTF-8 show as replacement characters. */
+  /** Returns the name for display. Invalid UTF-8 appears as replacement characters. */
   @Override
   public String toString() {
     return new String(bytes, StandardCharsets.UTF_8);

@@ -1,4 +1,4 @@
 package io.troupe.actors.fs;
 
-/** What {@code statfs(2)} needs of a volume's metadata side. */
+/** The usage counters that {@code statfs(2)} needs from a volume's metadata. */
 public record VolumeUsage(long inodes, long usedBytes) {}

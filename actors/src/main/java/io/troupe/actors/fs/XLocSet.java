@@ -4,9 +4,9 @@ import io.troupe.actors.id.OsdId;
 import java.util.List;
 
 /**
- * Where a file's content lies: its list of replicas.
+ * The location of a file's data: its list of replicas.
  *
- * @param version the view: raised at every change of the list
+ * @param version the view number, incremented by every change of the list
  */
 public record XLocSet(int version, List<ReplicaLocation> replicas) {
   public XLocSet {
@@ -16,17 +16,16 @@ public record XLocSet(int version, List<ReplicaLocation> replicas) {
     }
   }
 
-  /** The only replica of a file that is not replicated, the first of one that is. */
   public ReplicaLocation first() {
     return replicas.getFirst();
   }
 
-  /** Whether an OSD has any of it. */
+  /** Whether the OSD stores any part of the file. */
   public boolean has(OsdId osd) {
     return replicas.stream().anyMatch(r -> r.osds().contains(osd));
   }
 
-  /** The next view, in which one OSD has what another one had. */
+  /** Returns the next view, in which one OSD replaces another. */
   public XLocSet moved(OsdId from, OsdId to) {
     return new XLocSet(
         version + 1,

@@ -1,6 +1,6 @@
 /**
- * Values of a file system: names as bytes, attributes, striping policies, replicas, xloc sets.
- * Nothing\n * here has identity or behaviour beyond its own arithmetic.
+ * File system value types: names as bytes, attributes, striping policies, replicas and xloc sets.
+ * They have no identity, and no behaviour beyond their own arithmetic.
  */
 @NullMarked
 package io.troupe.actors.fs;

@@ -6,13 +6,14 @@ import java.nio.file.Path;
 import java.util.UUID;
 
 /**
- * Since when this machine runs: what its system had taken over when a process ended it still has.
+ * Identifies the current boot of this machine. While the id is unchanged, the kernel still has the
+ * unsynced writes of processes that have exited.
  */
 public final class Boot {
-  /** random(4) */
+  /** See random(4). */
   private static final Path FILE = Path.of("/proc/sys/kernel/random/boot_id");
 
-  /** Another number with each start of the machine. */
+  /** Changes with every reboot. */
   public static final long ID = read().getLeastSignificantBits();
 
   private Boot() {}
@@ -21,7 +22,7 @@ public final class Boot {
     try {
       return UUID.fromString(Files.readString(FILE).strip());
     } catch (IOException | IllegalArgumentException e) {
-      return UUID.randomUUID(); // as if each process had a machine of its own
+      return UUID.randomUUID(); // treat every process start as a reboot
     }
   }
 }

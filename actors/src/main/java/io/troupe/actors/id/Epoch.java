@@ -1,10 +1,10 @@
 package io.troupe.actors.id;
 
 /**
- * Master epoch: raised at every change of primary; what an older primary still sends is refused by
- * it.
+ * A master epoch. It increases with every change of master, and fences the messages of former
+ * masters.
  *
- * @param number 0 before there was any primary
+ * @param number 0 before the first master
  */
 public record Epoch(long number) implements Comparable<Epoch> {
   public static final Epoch NONE = new Epoch(0);

@@ -3,14 +3,14 @@ package io.troupe.actors.id;
 import java.util.UUID;
 
 /**
- * The uuid of an OSD: that of the node that owns the disk. Or the number of a set of OSDs that keep
- * the same content together, in a uuid of version 8, which no node has.
+ * Identifies an OSD or a replica set. An OSD has the UUID of its node. A set's number is encoded in
+ * a version 8 UUID, which no node has.
  */
 public record OsdId(UUID uuid) {
   private static final long SET = 0x8000L;
   private static final long SET_VARIANT = Long.MIN_VALUE;
 
-  /** The number is positive. */
+  /** Returns the id of the replica set with the given positive number. */
   public static OsdId ofSet(int number) {
     return new OsdId(new UUID(SET, SET_VARIANT | number));
   }
@@ -19,7 +19,7 @@ public record OsdId(UUID uuid) {
     return uuid.getMostSignificantBits() == SET;
   }
 
-  /** The number of the set; 0 of a single OSD. */
+  /** Returns the replica set's number, or 0 for a single OSD. */
   public int set() {
     return isSet() ? (int) uuid.getLeastSignificantBits() : 0;
   }

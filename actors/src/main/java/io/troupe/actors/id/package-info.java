@@ -1,6 +1,6 @@
 /**
- * Typed identities: of nodes, volumes, partitions, files, lease cells. An id is never a bare number
- * or\n * string outside of a codec.
+ * Typed ids of nodes, volumes, partitions, files and lease cells. Outside a codec, an id is never a
+ * bare number or string.
  */
 @NullMarked
 package io.troupe.actors.id;

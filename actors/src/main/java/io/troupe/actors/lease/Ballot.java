@@ -4,14 +4,14 @@ import io.troupe.actors.id.NodeId;
 import java.util.UUID;
 
 /**
- * Names and orders the rounds of a cell. No two rounds have the same: the number grows within a
- * life of a node, and lives of a node differ in their incarnation.
+ * A Paxos ballot, which identifies and orders the rounds of a cell. Ballots are unique: the number
+ * increases while a node runs, and each restart has a new incarnation.
  *
- * @param number microseconds of the proposer's clock, or more where it has seen a higher one
- * @param incarnation drawn at random when the node started
+ * @param number the proposer's clock in microseconds, or more if it has seen a higher ballot
+ * @param incarnation chosen at random when the node started
  */
 public record Ballot(long number, NodeId node, long incarnation) implements Comparable<Ballot> {
-  /** Below all others. */
+  /** Lower than every other ballot. */
   public static final Ballot NONE = new Ballot(Long.MIN_VALUE, new NodeId(new UUID(0, 0)), 0);
 
   @Override

@@ -4,13 +4,13 @@ import io.troupe.actors.id.NodeId;
 import java.util.List;
 
 /**
- * Who takes part in a cell.
+ * The membership of a lease cell.
  *
- * @param version raised at each change; of a set of replicas its own version
- * @param members empty: the node that is asked, alone
+ * @param version incremented by each change; a group of replicas uses its own view number
+ * @param members empty if the node that receives the request is the only member
  */
 public record CellView(long version, List<NodeId> members) {
-  /** Of a cell that has never had another participant than the node that is asked. */
+  /** The view of a cell whose only member has always been the node that receives the request. */
   public static final CellView ALONE = new CellView(0, List.of());
 
   public CellView {

@@ -4,10 +4,11 @@ import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.NodeId;
 
 /**
- * What the participants of a cell agree on: one node holds it under that epoch until a point of
- * time. Holder and epoch together name a lease; a renewal moves its end.
+ * The value that a cell agrees on: one node holds the lease in an epoch until it expires. Holder
+ * and epoch identify a lease; a renewal extends it.
  *
- * @param until microseconds since 1970 of true time; {@link #GIVEN_BACK} once the holder gave it up
+ * @param until the expiry in microseconds since 1970, in true time; {@link #GIVEN_BACK} after a
+ *     release
  */
 public record Lease(NodeId holder, Epoch epoch, long until) {
   public static final long GIVEN_BACK = 0;

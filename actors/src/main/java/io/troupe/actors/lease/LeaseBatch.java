@@ -3,7 +3,7 @@ package io.troupe.actors.lease;
 import io.troupe.actors.id.NodeId;
 import java.util.List;
 
-/** What one node says to another in one go, of all cells that both take part in. */
+/** A batch of lease messages from one node to another, for all cells that they share. */
 public record LeaseBatch(NodeId from, List<LeaseMessage> messages) implements LeaseNodeCommand {
   public LeaseBatch {
     messages = List.copyOf(messages);

@@ -7,55 +7,50 @@ import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/**
- * What a Lease entity, one node's participant in one cell, is asked by the thing that needs the
- * lease.
- */
+/** Requests from the user of a lease to its Lease entity, the node's participant in one cell. */
 public sealed interface LeaseCommand {
   /**
-   * Asks once for the lease on behalf of this participant's node. Asking again while holding it
-   * renews it. Answered by {@link LeaseReply.Granted} or {@link LeaseReply.Refused}.
+   * Tries once to acquire the lease for this node, or renews it if the node holds it. The reply is
+   * {@link LeaseReply.Granted} or {@link LeaseReply.Refused}.
    *
-   * @param view who takes part; an older one than is known here is refused
-   * @param duration how long it is to be valid, at most {@code troupe.lease.duration}
+   * @param view the cell's membership; a stale view is refused
+   * @param duration the lease duration, at most {@code troupe.lease.duration}
    */
   record Acquire(CellId cell, CellView view, Duration duration, ActorRef<LeaseReply> replyTo)
       implements LeaseCommand {
-    /** In a cell in which nobody else takes part. */
+    /** Creates a request for a single-member cell. */
     public Acquire(CellId cell, Duration duration, ActorRef<LeaseReply> replyTo) {
       this(cell, CellView.ALONE, duration, replyTo);
     }
   }
 
   /**
-   * Wins the lease as soon as it is free and renews it, until {@link Release} or the end of the
-   * watcher. The watcher is told {@link LeaseReply.Granted} at every win and renewal, {@link
-   * LeaseReply.Lost}, and {@link LeaseReply.Wanted}; {@link LeaseReply.Refused} at most once, when
-   * somebody else has the lease now. Whoever asked last is the watcher.
+   * Acquires the lease as soon as it is free and renews it, until {@link Release} or the watcher's
+   * termination. The watcher receives {@link LeaseReply.Granted} for every acquisition and renewal,
+   * {@link LeaseReply.Lost} and {@link LeaseReply.Wanted}. It receives {@link LeaseReply.Refused}
+   * at most once, if another node currently holds the lease. A later request replaces the watcher.
    */
   record Hold(CellId cell, CellView view, Duration duration, ActorRef<LeaseReply> watcher)
       implements LeaseCommand {}
 
   /**
-   * Gives the lease up at once, if it is still the one that was granted under that epoch: a release
-   * that comes late must not end a lease that was won since. Whoever releases must not act under
-   * the lease any more.
+   * Releases the lease if it still has the given epoch, so that a delayed release cannot end a
+   * newer lease. The sender must no longer act under the lease.
    */
   record Release(CellId cell, Epoch epoch) implements LeaseCommand {}
 
   /**
-   * Asks the holder to release: its watcher is told {@link LeaseReply.Wanted}. Does nothing
-   * elsewhere.
+   * Asks the holder to release the lease, by sending {@link LeaseReply.Wanted} to its watcher.
+   * Ignored on other nodes.
    *
-   * @param successor the node that may come first
+   * @param successor the preferred next holder
    */
   record HandOver(CellId cell, Optional<NodeId> successor) implements LeaseCommand {}
 
   /**
-   * Ends a view and all before it, durably, so that another can begin: this participant neither
-   * holds nor votes for a lease in them any more. Answered by {@link LeaseReply.Closed}. The next
-   * view may begin once so many have answered that no majority of this one's members is left, and
-   * the latest of the times has passed.
+   * Durably closes a view and all earlier ones: this participant no longer holds or votes for a
+   * lease in them. The reply is {@link LeaseReply.Closed}. The next view may begin once the members
+   * that have not replied cannot form a majority, and the latest time in the replies has passed.
    */
   record Close(CellId cell, long view, ActorRef<LeaseReply> replyTo) implements LeaseCommand {}
 

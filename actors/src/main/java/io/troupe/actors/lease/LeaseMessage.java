@@ -13,7 +13,7 @@ public sealed interface LeaseMessage {
   CellId cell();
 
   /**
-   * Asks for a promise to take part in no lower ballot, and for what was voted for so far.
+   * Paxos phase 1: requests a promise to ignore lower ballots, and the acceptor's last vote.
    *
    * @param view version of the proposer's {@link CellView}
    * @param began when the round began, by the proposer's clock
@@ -21,10 +21,10 @@ public sealed interface LeaseMessage {
   record Prepare(CellId cell, long view, Ballot ballot, long began) implements LeaseMessage {}
 
   /**
-   * The promise.
+   * The positive reply to {@link Prepare}.
    *
-   * @param vote the vote in the highest ballot
-   * @param epoch the highest that was heard of
+   * @param vote the acceptor's vote with the highest ballot
+   * @param epoch the highest epoch that the acceptor has seen
    */
   record Promise(CellId cell, Ballot ballot, Optional<Vote> vote, Epoch epoch)
       implements LeaseMessage {}
@@ -32,35 +32,37 @@ public sealed interface LeaseMessage {
   /** A lease, and the ballot in which it was voted for. */
   record Vote(Ballot ballot, Lease lease) {}
 
-  /** Asks for a vote for a lease. */
+  /** Paxos phase 2: requests a vote for a lease. */
   record Accept(CellId cell, long view, Ballot ballot, long began, Lease lease)
       implements LeaseMessage {}
 
-  /** The holder moves the end of its lease, with those who voted for it in that ballot. */
+  /**
+   * The holder's request to extend its lease, for the acceptors that voted for it in that ballot.
+   */
   record Renew(CellId cell, long view, Ballot ballot, Lease lease) implements LeaseMessage {}
 
-  /** The vote for a lease with that end. */
+  /** A vote for the lease with the given expiry. */
   record Accepted(CellId cell, Ballot ballot, long until) implements LeaseMessage {}
 
-  /** No: a higher ballot was promised. */
+  /** Rejection: the acceptor has promised a higher ballot. */
   record Outbid(CellId cell, Ballot ballot, Ballot promised) implements LeaseMessage {}
 
-  /** No: a majority has given the lease to somebody, and it has not ended. Nothing was promised. */
+  /** Rejection: a majority has granted a lease that has not expired. Nothing was promised. */
   record Held(CellId cell, Ballot ballot, Lease lease) implements LeaseMessage {}
 
-  /** No: this participant does not remember the vote that is to be renewed. */
+  /** Rejection: the acceptor has no record of the vote to renew. */
   record Forgotten(CellId cell, Ballot ballot) implements LeaseMessage {}
 
-  /** No: the cell has a newer view, or that view was closed. */
+  /** Rejection: the cell has a newer view, or the view was closed. */
   record WrongView(CellId cell, Ballot ballot, long view) implements LeaseMessage {}
 
   /** A majority has voted for the lease. */
   record Learn(CellId cell, long view, Lease lease) implements LeaseMessage {}
 
   /**
-   * The sender acts under that epoch no more, and never will.
+   * The sender has released the lease, and will never act under that epoch again.
    *
-   * @param successor who is to be given the time to come first
+   * @param successor the node that gets a head start to acquire it
    */
   record GivenBack(CellId cell, long view, Epoch epoch, Optional<NodeId> successor)
       implements LeaseMessage {}

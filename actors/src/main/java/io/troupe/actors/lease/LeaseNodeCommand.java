@@ -1,4 +1,4 @@
 package io.troupe.actors.lease;
 
-/** What the actor takes that carries all leases of a node; of these, batches come from others. */
+/** A message to the actor that manages all leases of a node. Only batches come from other nodes. */
 public interface LeaseNodeCommand {}

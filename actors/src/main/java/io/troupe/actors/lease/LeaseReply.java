@@ -5,38 +5,38 @@ import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.NodeId;
 import java.time.Instant;
 
-/** What a Lease entity answers. */
+/** Replies and notifications from a Lease entity. */
 public sealed interface LeaseReply {
   /**
-   * The asker holds the lease.
+   * The requester holds the lease.
    *
-   * @param epoch raised each time that the lease is won anew, kept when it is renewed
-   * @param until end of validity by this node's clock
+   * @param epoch increases with each new acquisition; a renewal keeps it
+   * @param until the expiry by this node's clock
    */
   record Granted(CellId cell, Epoch epoch, Instant until) implements LeaseReply {}
 
-  /** Not now: somebody else holds it, or this participant must stay mute for a while. */
+  /** Retry later: another node holds the lease, or this participant is in its quiet period. */
   record Refused(CellId cell, String reason, Instant retryAt) implements LeaseReply {}
 
-  /** The lease has ended: whoever held it must not act under that epoch any more. */
+  /** The lease has ended. The former holder must no longer act under that epoch. */
   record Lost(CellId cell, Epoch epoch) implements LeaseReply {}
 
-  /** The holder is asked to come to an end and send {@link LeaseCommand.Release}. */
+  /** Asks the holder to finish its work and send {@link LeaseCommand.Release}. */
   record Wanted(CellId cell, Epoch epoch) implements LeaseReply {}
 
   /**
-   * The view in which the lease was asked for is closed; it is not held any more, nor tried for.
+   * The request's view is closed. The participant neither holds the lease nor tries to acquire it.
    *
-   * @param newest that is known
+   * @param newest the newest known view
    */
   record Outdated(CellId cell, long newest) implements LeaseReply {}
 
   /**
-   * The view is closed here.
+   * Confirms that a participant has closed the view.
    *
-   * @param node whose participant says so
-   * @param freeAt when all leases of the view have ended, as far as this participant knows, by the
-   *     clock of whoever asked
+   * @param node the participant's node
+   * @param freeAt when all leases of the view that the participant knows of have expired, by the
+   *     requester's clock
    */
   record Closed(CellId cell, NodeId node, long view, Instant freeAt) implements LeaseReply {}
 }

@@ -9,19 +9,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The locks of one file and who waits for one, in the order in which they came. An owner has at
- * most one lock on each byte: a new one replaces what it had there.
+ * The held locks of one file, and its waiters in arrival order. An owner has at most one lock on
+ * each byte: a new lock replaces the previous one.
  *
- * @param <W> names who waits
+ * @param <W> identifies a waiter
  */
 public final class FileLocks<W> {
-  /** Somebody, and the lock that he waits for. */
+  /** A waiter and the lock that it has requested. */
   public record Waiting<W>(Lock lock, W who) {}
 
   private final List<Lock> held = new ArrayList<>();
   private final List<Waiting<W>> waiting = new ArrayList<>();
 
-  /** The first lock in the file that stands in the way of this one. */
+  /** Returns the conflicting lock with the lowest offset. */
   public Optional<Lock> conflict(Lock wanted) {
     @Nullable Lock first = null;
     for (Lock l : held) {
@@ -32,12 +32,12 @@ public final class FileLocks<W> {
     return Optional.ofNullable(first);
   }
 
-  /** Owners whose locks stand in the way. */
+  /** Returns the owners of conflicting locks. */
   List<LockOwner> blockers(Lock wanted) {
     return held.stream().filter(l -> l.excludes(wanted)).map(Lock::owner).distinct().toList();
   }
 
-  /** Whether its owner has the same already, or more. */
+  /** Whether the owner already holds a lock of the same type that covers the range. */
   public boolean has(Lock lock) {
     return held.stream()
         .anyMatch(
@@ -48,7 +48,10 @@ public final class FileLocks<W> {
                     && l.end() >= lock.end());
   }
 
-  /** Nothing may be in its way. With what its owner has beside it of the same kind it is one. */
+  /**
+   * Sets a lock, which must not conflict, and merges it with the owner's adjacent locks of the same
+   * type.
+   */
   public void put(Lock lock) {
     long start = lock.start();
     long end = lock.end();
@@ -62,17 +65,17 @@ public final class FileLocks<W> {
     held.add(lock.within(start, end));
   }
 
-  /** As {@link #put}, but what its owner has for himself stays so. */
+  /** Like {@link #put}, but does not downgrade the owner's exclusive locks. */
   public void add(Lock lock) {
     outside(lock).forEach(this::put);
   }
 
-  /** Whether others could share afterwards what its owner has for himself. */
+  /** Whether the lock would downgrade one of its owner's exclusive locks to shared. */
   public boolean weakens(Lock lock) {
     return held.stream().anyMatch(l -> l.isWeakenedBy(lock));
   }
 
-  /** What an owner has of a range goes, and stays outside of it. */
+  /** Unlocks a range for an owner. Parts of its locks outside the range remain. */
   public void remove(LockOwner owner, long start, long end) {
     List<Lock> rests = new ArrayList<>();
     for (Iterator<Lock> i = held.iterator(); i.hasNext(); ) {
@@ -86,7 +89,7 @@ public final class FileLocks<W> {
     held.addAll(rests);
   }
 
-  /** Whether two are left of one when its owner gives that range back. */
+  /** Whether unlocking the range would split one of the owner's locks in two. */
   public boolean splits(LockOwner owner, long start, long end) {
     return held.stream()
         .anyMatch(l -> l.owner().equals(owner) && l.start() < start && end < l.end());
@@ -105,7 +108,7 @@ public final class FileLocks<W> {
     now.forEach(this::put);
   }
 
-  /** The parts of a lock that weaken no held lock. */
+  /** Returns the parts of a lock that downgrade no held lock. */
   private List<Lock> outside(Lock lock) {
     List<Lock> parts = List.of(lock);
     for (Lock l : held) {
@@ -124,7 +127,7 @@ public final class FileLocks<W> {
     return List.copyOf(held);
   }
 
-  // ---- who waits
+  // ---- waiters
 
   void await(Lock lock, W who) {
     waiting.add(new Waiting<>(lock, who));
@@ -138,7 +141,7 @@ public final class FileLocks<W> {
     return !waiting.isEmpty();
   }
 
-  /** Those do not wait any more. */
+  /** Removes and returns the matching waiters. */
   public List<W> giveUp(Predicate<Waiting<W>> which) {
     List<W> gone = new ArrayList<>();
     waiting.removeIf(
@@ -153,10 +156,10 @@ public final class FileLocks<W> {
   }
 
   /**
-   * Gives locks to those that can have them now. One that is given may be less than what its owner
-   * had there, and so make way for another.
+   * Grants all waiting requests that no longer conflict. A grant may downgrade a lock, and so
+   * unblock further waiters.
    *
-   * @param put one of {@link #put} and {@link #add}
+   * @param put either {@link #put} or {@link #add}
    */
   List<W> grant(Consumer<Lock> put) {
     List<W> all = new ArrayList<>();

@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A lock on a range of a file.
+ * A lock on a byte range of a file.
  *
- * @param handle by which it was set; with that it goes
- * @param end the last byte, {@link Long#MAX_VALUE} for all that will ever be
- * @param pid shown to who asks why a lock cannot be had
+ * @param handle the file handle that set the lock; closing it releases the lock
+ * @param end the last byte; {@link Long#MAX_VALUE} for an unbounded range
+ * @param pid reported to callers that query a conflicting lock
  */
 public record Lock(LockOwner owner, long handle, boolean exclusive, long start, long end, int pid) {
   public Lock {
@@ -21,7 +21,6 @@ public record Lock(LockOwner owner, long handle, boolean exclusive, long start, 
     return start <= otherEnd && otherStart <= end;
   }
 
-  /** Whether both cannot be held at a time. */
   boolean excludes(Lock other) {
     return owner.flock() == other.owner.flock()
         && (exclusive || other.exclusive)
@@ -29,7 +28,7 @@ public record Lock(LockOwner owner, long handle, boolean exclusive, long start, 
         && !owner.equals(other.owner);
   }
 
-  /** Whether its owner would share some of it, were the other put in its place. */
+  /** Whether setting the other lock would turn part of this exclusive lock into a shared one. */
   boolean isWeakenedBy(Lock other) {
     return exclusive
         && !other.exclusive
@@ -37,7 +36,7 @@ public record Lock(LockOwner owner, long handle, boolean exclusive, long start, 
         && overlaps(other.start, other.end);
   }
 
-  /** Whether both are as good as one: no byte lies between them. */
+  /** Whether the locks are adjacent or overlap, and are otherwise equal. */
   boolean continues(Lock other) {
     return owner.equals(other.owner)
         && handle == other.handle
@@ -47,7 +46,7 @@ public record Lock(LockOwner owner, long handle, boolean exclusive, long start, 
         && other.start - 1 <= end;
   }
 
-  /** What is left of it without a range. */
+  /** Returns the parts of this lock outside a range. */
   List<Lock> outside(long otherStart, long otherEnd) {
     if (!overlaps(otherStart, otherEnd)) {
       return List.of(this);
@@ -66,12 +65,11 @@ public record Lock(LockOwner owner, long handle, boolean exclusive, long start, 
     return new Lock(owner, handle, exclusive, newStart, newEnd, pid);
   }
 
-  /** The same as another machine sees it, where the process means nothing. */
+  /** Returns the lock as seen from another machine, on which the pid has no meaning. */
   public Lock elsewhere() {
     return new Lock(owner, handle, exclusive, start, end, 0);
   }
 
-  /** The same as one of several clients. */
   public Lock of(long client) {
     return new Lock(owner.of(client), handle, exclusive, start, end, pid);
   }

@@ -1,14 +1,14 @@
 package io.troupe.actors.locks;
 
 /**
- * Who has a lock, or wants one.
+ * The owner of a held or requested lock.
  *
- * @param client by the count of whoever compares the locks of several; 0 where there is but one
- * @param name the kernel's name of a process, or of an open file
- * @param flock whether it locks by flock(2), which knows nothing of the locks of fcntl(2)
+ * @param client a number assigned by the server that compares several clients' locks; 0 within one
+ *     client
+ * @param name the kernel's owner id of a process or open file
+ * @param flock whether it uses flock(2), whose locks are independent of fcntl(2) locks
  */
 public record LockOwner(long client, long name, boolean flock) {
-  /** The same as one of several clients. */
   public LockOwner of(long newClient) {
     return new LockOwner(newClient, name, flock);
   }

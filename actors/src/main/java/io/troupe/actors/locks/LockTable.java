@@ -13,30 +13,30 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The locks of many files. Those without any take no room. Not thread-safe.
+ * The locks of many files. Files without locks use no memory. Not thread-safe.
  *
- * @param <W> names who waits
+ * @param <W> identifies a waiter
  */
 public final class LockTable<W> {
-  /** Nobody needs more; a program that leaks waiting threads must not take all memory. */
+  /** Bounds the memory that a program with leaked waiting threads can consume. */
   static final int MAX_WAITING = 4096;
 
-  /** What came of asking for a lock. */
+  /** The outcome of a lock request. */
   public enum Answer {
     GRANTED,
-    /** Somebody has it, and the caller does not wait. */
+    /** Another owner holds a conflicting lock, and the caller does not wait. */
     HELD,
-    /** It will be granted by one of the later calls. */
+    /** The request is queued, and a later call will grant it. */
     WAITS,
-    /** Who has it waits for the caller, perhaps by way of others. */
+    /** The holder waits for the caller, directly or indirectly. */
     DEADLOCK,
-    /** {@value #MAX_WAITING} wait already. */
+    /** The table already has {@value #MAX_WAITING} waiters. */
     FULL
   }
 
   private final Map<Long, FileLocks<W>> files = new HashMap<>();
 
-  /** Those in which somebody waits: few of many. */
+  /** The inodes that have waiters; usually few. */
   private final Set<Long> awaited = new HashSet<>();
 
   private final Consumer<W> granted;
@@ -44,19 +44,21 @@ public final class LockTable<W> {
   private int waiting;
 
   /**
-   * Makes an empty one.
+   * Creates an empty table.
    *
-   * @param granted learns who waited and has the lock now, before the call that made way returns
+   * @param granted called for each waiter that gets its lock, before the call that unblocked it
+   *     returns
    */
   public LockTable(Consumer<W> granted) {
     this(granted, true);
   }
 
   /**
-   * Makes an empty one.
+   * Creates an empty table.
    *
-   * @param weakens whether a lock that is granted takes the place of a stronger one; else that
-   *     stays until {@link #replace} tells that its owner knows
+   * @param weakens whether a granted shared lock replaces the owner's exclusive lock at once.
+   *     Otherwise the exclusive lock stays until the owner confirms the downgrade through {@link
+   *     #replace}
    */
   public LockTable(Consumer<W> granted, boolean weakens) {
     this.granted = granted;
@@ -71,7 +73,7 @@ public final class LockTable<W> {
     }
   }
 
-  /** A lock that somebody else has and that excludes this one. */
+  /** Returns a conflicting lock of another owner. */
   public Optional<Lock> conflict(long inode, Lock wanted) {
     FileLocks<W> file = files.get(inode);
     return file == null ? Optional.empty() : file.conflict(wanted);
@@ -83,18 +85,18 @@ public final class LockTable<W> {
     return file != null && file.has(lock);
   }
 
-  /** Sets a lock, unless it is held. */
+  /** Sets a lock unless it conflicts. */
   public Answer set(long inode, Lock lock) {
     if (conflict(inode, lock).isPresent()) {
       return Answer.HELD;
     }
     FileLocks<W> file = file(inode);
     put(file, lock);
-    grant(inode, file); // It may be less than what the owner had.
+    grant(inode, file); // A downgrade may unblock waiters.
     return Answer.GRANTED;
   }
 
-  /** Sets a lock, or has it wait. */
+  /** Sets a lock, or queues the request. */
   public Answer await(long inode, Lock lock, W who) {
     Answer now = set(inode, lock);
     if (now == Answer.GRANTED) {
@@ -116,9 +118,7 @@ public final class LockTable<W> {
     return files.computeIfAbsent(inode, i -> new FileLocks<>());
   }
 
-  /**
-   * Whether the lock will never be had: who has it waits for its owner, perhaps by way of others.
-   */
+  /** Whether a holder of a conflicting lock waits for the requester, directly or indirectly. */
   public boolean isDeadlock(long inode, Lock wanted) {
     Set<LockOwner> seen = new HashSet<>();
     Deque<LockOwner> next = new ArrayDeque<>(file(inode).blockers(wanted));
@@ -141,14 +141,13 @@ public final class LockTable<W> {
     return false;
   }
 
-  /** Files in which somebody waits while one of those has locks. */
+  /** Returns the files that have waiters and a lock held by a matching owner. */
   public List<Long> awaited(Predicate<LockOwner> whose) {
     return awaited.stream()
         .filter(inode -> file(inode).held().stream().anyMatch(l -> whose.test(l.owner())))
         .toList();
   }
 
-  /** An owner gives a range back. */
   public void unlock(long inode, LockOwner owner, long start, long end) {
     FileLocks<W> file = files.get(inode);
     if (file != null) {
@@ -157,7 +156,7 @@ public final class LockTable<W> {
     }
   }
 
-  /** A handle is closed: what was set by it goes. */
+  /** Releases the locks that were set through a closed handle. */
   public void closed(long inode, long handle) {
     FileLocks<W> file = files.get(inode);
     if (file != null) {
@@ -166,7 +165,7 @@ public final class LockTable<W> {
     }
   }
 
-  /** Those do not wait any more for locks of a file. */
+  /** Removes and returns the matching waiters of one file. */
   public List<W> giveUp(long inode, Predicate<W> which) {
     FileLocks<W> file = files.get(inode);
     if (file == null) {
@@ -178,7 +177,7 @@ public final class LockTable<W> {
     return gone;
   }
 
-  /** Those do not wait any more. */
+  /** Removes and returns the matching waiters of all files. */
   public List<W> giveUp(Predicate<W> which) {
     List<W> gone = new ArrayList<>();
     for (long inode : List.copyOf(awaited)) {
@@ -188,14 +187,13 @@ public final class LockTable<W> {
   }
 
   /**
-   * A client has these locks of a file now, and no others. What gets free by that is given away by
-   * {@link #grant}.
+   * Replaces a client's locks on a file. Waiters are not unblocked until {@link #grant} is called.
    */
   public void replace(long inode, long client, List<Lock> held) {
     file(inode).replace(client, held);
   }
 
-  /** Gives locks of a file to who waits and can have them. */
+  /** Grants a file's waiting requests that no longer conflict. */
   public void grant(long inode) {
     FileLocks<W> file = files.get(inode);
     if (file != null) {
@@ -203,7 +201,7 @@ public final class LockTable<W> {
     }
   }
 
-  /** Somebody else looks after a file from now on: hands over what there is of it. */
+  /** Removes and returns a file's locks and waiters, so that another manager can take them over. */
   public FileLocks<W> take(long inode) {
     FileLocks<W> file = files.remove(inode);
     if (file == null) {
@@ -214,7 +212,7 @@ public final class LockTable<W> {
     return file;
   }
 
-  /** All locks are gone, and nobody waits any more. */
+  /** Drops all locks and waiters. */
   public void clear() {
     files.clear();
     awaited.clear();
@@ -228,7 +226,7 @@ public final class LockTable<W> {
     now.forEach(granted);
   }
 
-  /** After somebody has got what he waited for, or has given up, or has given something back. */
+  /** Removes empty entries after a grant, cancellation or unlock. */
   private void tidy(long inode, FileLocks<W> file) {
     if (!file.isAwaited()) {
       awaited.remove(inode);
@@ -238,7 +236,7 @@ public final class LockTable<W> {
     }
   }
 
-  /** How many locks of a file there are, and who waits for some. */
+  /** Returns the number of held locks plus waiters of a file. */
   public int count(long inode) {
     FileLocks<W> file = files.get(inode);
     return file == null ? 0 : file.held().size() + file.waiting().size();
@@ -249,7 +247,7 @@ public final class LockTable<W> {
     return files.keySet();
   }
 
-  /** Nobody has or wants a lock. */
+  /** Whether there are no locks and no waiters. */
   public boolean isEmpty() {
     return files.isEmpty();
   }

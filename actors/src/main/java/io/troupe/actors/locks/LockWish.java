@@ -1,9 +1,9 @@
 package io.troupe.actors.locks;
 
 /**
- * A lock that a client wants.
+ * A client's lock request.
  *
- * @param number names the wish as long as the client has it
- * @param waits else it is to be given now, or not at all
+ * @param number identifies the request while it is pending
+ * @param waits whether the request blocks; otherwise it succeeds or fails at once
  */
 public record LockWish(long number, Lock lock, boolean waits) {}

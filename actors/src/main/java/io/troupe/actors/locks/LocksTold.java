@@ -3,10 +3,10 @@ package io.troupe.actors.locks;
 import java.util.List;
 
 /**
- * What has become of a client's {@linkplain LockWish wishes}. Those that are in none of the lists
- * cannot be had.
+ * The outcome of a client's {@linkplain LockWish lock requests}. A request that is in none of the
+ * lists is denied.
  *
- * @param isSettled false where somebody else has still to tell what he has: ask again
+ * @param isSettled false if another client has yet to report its locks; the caller must retry
  */
 public record LocksTold(
     boolean isSettled, List<Long> granted, List<Long> waiting, List<Long> deadlocked) {

@@ -1,8 +1,8 @@
 /**
- * Locks of fcntl(2) and flock(2). {@link io.troupe.actors.locks.FileLocks} has the rules of one
- * file, {@link io.troupe.actors.locks.LockTable} who waits for whom; neither has a thread, a clock
- * or a kernel. Clients use them for files that nobody else locks, MRCs for those that several
- * clients lock.
+ * Locks of fcntl(2) and flock(2). {@link io.troupe.actors.locks.FileLocks} implements the rules for
+ * one file, and {@link io.troupe.actors.locks.LockTable} tracks waiters across files. Neither uses
+ * threads, clocks or the kernel. Clients use them for files that only they lock, and MRCs for files
+ * that several clients lock.
  */
 @NullMarked
 package io.troupe.actors.locks;

@@ -15,7 +15,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
-/** What clients do on one node. Its MRC and OSD record, and its metrics endpoint reads. */
+/**
+ * Counters of the client operations on one node. Its MRC and OSD update them, and its metrics
+ * endpoint reads them.
+ */
 public final class ClientActivity implements Extension {
   private static final String SETTING = "troupe.node.metrics";
   private static final Id ID = new Id();

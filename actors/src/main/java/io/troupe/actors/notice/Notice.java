@@ -3,18 +3,18 @@ package io.troupe.actors.notice;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 
-/** One change in a partition. */
+/** A notification of one change in a partition. */
 public sealed interface Notice {
-  /** By the clock of the MRC. */
+  /** Returns the time of the change by the MRC's clock. */
   FileTime time();
 
   /**
-   * A name leads elsewhere than before.
+   * A directory entry was created, removed or replaced.
    *
-   * @param from an inode; 0 where there was no such name
-   * @param to an inode; 0 where the name is gone
-   * @param mayHaveNames it leads to a directory that was there before, or into another partition
-   * @param isDirectory it leads to one of this partition
+   * @param from the previous inode; 0 if the name did not exist
+   * @param to the new inode; 0 if the name was removed
+   * @param mayHaveNames whether the target is an existing directory, or is in another partition
+   * @param isDirectory whether the target is a directory of this partition
    */
   record Entry(
       FileTime time,

@@ -3,17 +3,17 @@ package io.troupe.actors.notice;
 import java.util.List;
 
 /**
- * Some notices that follow each other, all of them on the disk.
+ * A page of consecutive change notifications, all of them durable.
  *
- * @param first the number of the first; where that is not the one asked for, others are lost
- * @param more whether there are later ones already
+ * @param first the first sequence number; if it is not the requested one, notifications were lost
+ * @param more whether further notifications are available
  */
 public record Notices(long first, List<Notice> notices, boolean more) {
   public Notices {
     notices = List.copyOf(notices);
   }
 
-  /** What to ask for next. */
+  /** Returns the sequence number to request next. */
   public long next() {
     return first + notices.size();
   }

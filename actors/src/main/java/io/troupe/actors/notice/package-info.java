@@ -1,6 +1,6 @@
 /**
- * What a partition tells those who watch it: {@link io.troupe.actors.notice.Notice}s, numbered in
- * the order of their commits. They name inodes and entries; paths are the watcher's to find.
+ * Change notifications that a partition sends to watchers: {@link io.troupe.actors.notice.Notice}s,
+ * numbered in commit order. They name inodes and entries; the watcher resolves the paths.
  */
 @NullMarked
 package io.troupe.actors.notice;

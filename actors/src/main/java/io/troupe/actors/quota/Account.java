@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Whose bytes and files are counted.
+ * A quota account: the volume, subtree, user or group that bytes and files are charged to.
  *
- * @param id of a user or group, unsigned; the inode of a tree's directory; 0 of the volume
+ * @param id the unsigned uid or gid, the inode of a subtree's root, or 0 for the volume
  */
 public record Account(Kind kind, long id) {
   public static final Account VOLUME = new Account(Kind.VOLUME, 0);
 
-  /** The place in this list is stored. */
+  /** The type of an account. Ordinals are persisted. */
   public enum Kind {
     VOLUME,
     DIRECTORY,
@@ -33,7 +33,7 @@ public record Account(Kind kind, long id) {
     return new Account(Kind.GROUP, Integer.toUnsignedLong(gid));
   }
 
-  /** All in which an inode counts. */
+  /** Returns all accounts that an inode is charged to. */
   public static List<Account> of(Attributes a) {
     return of(a.uid(), a.gid(), a.trees());
   }
@@ -45,7 +45,7 @@ public record Account(Kind kind, long id) {
     return all;
   }
 
-  /** Those of the volume and of these trees. */
+  /** Returns the accounts of the volume and of the given subtrees. */
   public static List<Account> around(List<Long> trees) {
     List<Account> all = new ArrayList<>(trees.size() + 3);
     all.add(VOLUME);

@@ -1,6 +1,9 @@
 package io.troupe.actors.quota;
 
-/** Sizes of files, and a number of inodes of whichever type. As a limit, 0 of either is none. */
+/**
+ * A quota amount: a sum of file sizes and a number of inodes of any type. In a limit, 0 means
+ * unlimited.
+ */
 public record Amount(long bytes, long files) {
   public static final Amount NONE = new Amount(0, 0);
   public static final Amount ONE_FILE = new Amount(0, 1);
@@ -17,12 +20,12 @@ public record Amount(long bytes, long files) {
     return new Amount(bytes - other.bytes, files - other.files);
   }
 
-  /** Of each the smaller. */
+  /** Returns the component-wise minimum. */
   public Amount atMost(Amount other) {
     return new Amount(Math.min(bytes, other.bytes), Math.min(files, other.files));
   }
 
-  /** Of each the larger. */
+  /** Returns the component-wise maximum. */
   public Amount atLeast(Amount other) {
     return new Amount(Math.max(bytes, other.bytes), Math.max(files, other.files));
   }
@@ -31,7 +34,7 @@ public record Amount(long bytes, long files) {
     return new Amount(bytes / parts, files / parts);
   }
 
-  /** With 0 where the other one has. */
+  /** Returns a copy with 0 in each component that is 0 in the other amount. */
   public Amount within(Amount other) {
     return new Amount(other.bytes == 0 ? 0 : bytes, other.files == 0 ? 0 : files);
   }

@@ -1,15 +1,15 @@
 package io.troupe.actors.quota;
 
 /**
- * What the first partition answers another one that lacks room.
+ * The first partition's reply to a partition that requests more quota.
  *
- * @param total all that it has ever lent to that one
+ * @param total the cumulative amount lent to that partition
  */
 public record Lent(Amount total, Verdict verdict) {
-  /** Whether that is enough. */
+  /** Whether the loan covers the request. */
   public enum Verdict {
     GIVEN,
-    /** Not now; vouchers or allowances have room that may come back. */
+    /** Retry later: vouchers or allowances hold quota that may be returned. */
     NOT_YET,
     REFUSED,
     /** A partition has not answered. */

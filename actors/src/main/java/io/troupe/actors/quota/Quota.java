@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 
-/** What an account may have and has, in one partition or in all. */
+/** The limit and usage of an account, in one partition or in all. */
 public record Quota(Account account, Amount limit, Amount used) {
-  /** Of two partitions, with the limit of this one. */
+  /** Adds another partition's usage, and keeps this limit. */
   public Quota and(Quota other) {
     return new Quota(account, limit, used.plus(other.used));
   }

@@ -4,9 +4,9 @@ import io.troupe.actors.fs.Attributes;
 import java.util.List;
 
 /**
- * The attributes of an inode that decide in which accounts it counts.
+ * The attributes that determine the accounts to which an inode is charged.
  *
- * @param uid in the cluster's numbering, like {@code gid}
+ * @param uid a cluster id, like {@code gid}
  */
 public record QuotaScope(int uid, int gid, List<Long> trees) {
   public QuotaScope {

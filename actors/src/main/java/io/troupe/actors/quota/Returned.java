@@ -3,12 +3,12 @@ package io.troupe.actors.quota;
 import io.troupe.actors.serialization.Added;
 
 /**
- * What a partition answers the first one, which wants all room back.
+ * A partition's reply to the first partition's request to return all unused quota.
  *
- * @param total all that it has ever returned
- * @param taken by its inodes and vouchers
- * @param vouchedBytes of that by vouchers, allowances and recently unlinked files
- * @param vouchedFiles of that by allowances and recently unlinked files
+ * @param total the cumulative amount that it has returned
+ * @param taken the amount used by its inodes and vouchers
+ * @param vouchedBytes the part of that held by vouchers, allowances and recently unlinked files
+ * @param vouchedFiles the part of that held by allowances and recently unlinked files
  */
 public record Returned(Amount total, Amount taken, long vouchedBytes, @Added long vouchedFiles) {
   public Amount vouched() {

@@ -1,4 +1,7 @@
 package io.troupe.actors.quota;
 
-/** So far a client may write into a file, until it says otherwise or the file is truncated. */
+/**
+ * Reserved quota that lets a client write a file up to an offset. It is valid until the client
+ * returns it or the file is truncated.
+ */
 public record Voucher(int truncateEpoch, long reachBytes) {}

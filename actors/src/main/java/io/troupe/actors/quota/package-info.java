@@ -1,7 +1,7 @@
 /**
- * What MRCs and clients say about quotas. Each inode counts in the {@link
- * io.troupe.actors.quota.Account}s of its volume, owner, group and trees, with its size. How they
- * are kept: {@code docs/internals/access-control.md}.
+ * Quota messages and values. Each inode and its size are charged to the {@link
+ * io.troupe.actors.quota.Account}s of its volume, owner, group and subtrees. See {@code
+ * docs/internals/access-control.md}.
  */
 @NullMarked
 package io.troupe.actors.quota;

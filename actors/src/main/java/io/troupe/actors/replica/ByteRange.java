@@ -1,4 +1,4 @@
 package io.troupe.actors.replica;
 
-/** So many bytes of a segment from an offset on. */
+/** A byte range of a segment. */
 public record ByteRange(long offset, long length) {}

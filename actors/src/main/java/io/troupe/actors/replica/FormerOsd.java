@@ -3,8 +3,9 @@ package io.troupe.actors.replica;
 import io.troupe.actors.id.OsdId;
 
 /**
- * An OSD that has left a file's content to another one, with all that it had ever acknowledged.
+ * An OSD that has migrated a file's data, including all writes that it acknowledged, to another
+ * OSD.
  *
- * @param last how a sync there was answered from then on
+ * @param last its reply to any sync after the migration
  */
 public record FormerOsd(OsdId osd, Synced last) {}

@@ -4,10 +4,10 @@ import io.troupe.actors.id.OsdId;
 import java.util.Optional;
 
 /**
- * How far an OSD is with a file that it gives to another one.
+ * The progress of a file's migration from one OSD to another.
  *
- * @param to empty where the content stays
- * @param moved the other one has it
- * @param copiedBytes of the existing data, in the current attempt; mirrored writes do not count
+ * @param to the target; empty if there is no migration
+ * @param moved whether the migration is complete
+ * @param copiedBytes existing data copied in the current attempt; mirrored writes do not count
  */
 public record MoveStatus(Optional<OsdId> to, boolean moved, long copiedBytes) {}

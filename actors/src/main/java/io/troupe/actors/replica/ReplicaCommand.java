@@ -15,26 +15,27 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * What a Replica entity, the single writer of one file's objects on one OSD, is asked beside the
- * reads and writes that come over the object stream.
+ * Control messages to a Replica entity, the single writer of one file's objects on one OSD. Reads
+ * and writes arrive over the object stream instead.
  */
 public sealed interface ReplicaCommand {
   /**
-   * Answers once everything that this incarnation of the replica acknowledged to any client before
-   * is on stable storage. What an earlier one acknowledged and did not sync is lost; it is for
-   * whoever wrote it to compare.
+   * Replies once all writes that this incarnation of the replica has acknowledged to any client are
+   * on stable storage. Unsynced writes of an earlier incarnation are lost; the writer detects that
+   * by comparing incarnations.
    *
-   * @param soon it suffices that the end of the OSD's process takes nothing of it any more, and
-   *     that it is on stable storage within {@code troupe.mrc.sync-interval}
+   * @param soon whether it is enough that the data survives a crash of the OSD process, and reaches
+   *     stable storage within {@code troupe.mrc.sync-interval}
    */
   record Sync(boolean soon, ActorRef<Result<Synced>> replyTo) implements ReplicaCommand {}
 
   /**
-   * The OSD's node copies a range of a file of the same volume into this one, as a client would,
-   * and syncs it. It may copy less, and answers how much. A failure may have left a part of it.
+   * Server-side copy: the OSD's node copies a range of another file of the volume into this file,
+   * as a client would, and syncs it. The reply is the number of bytes copied, which may be less
+   * than requested. A failure may leave a partial copy.
    *
-   * @param untilMicros by the cluster's clocks, after which it begins no write; none is carried out
-   *     {@link #WRITE_LIMIT} later
+   * @param untilMicros the deadline for starting writes, by the cluster's clocks. No write is
+   *     applied more than {@link #WRITE_LIMIT} after it
    */
   record CopyRange(
       long fromInode,
@@ -48,27 +49,27 @@ public sealed interface ReplicaCommand {
   }
 
   /**
-   * Cuts objects, or parts of them, behind the file's new end. Durable when answered. An epoch that
-   * is not newer than the replica's own changes nothing and succeeds: a repetition. It takes the
-   * same time however much is cut, and finds room on a full disk.
+   * Discards the data beyond the file's new end, durably before the reply. A retry, whose epoch is
+   * not newer than the replica's, succeeds without effect. It takes constant time and works on a
+   * full disk.
    *
-   * @param sizeBytes of the whole file; where the truncate makes it longer, what it was before, for
-   *     what lies behind that was never part of it
+   * @param sizeBytes the size of the whole file. For an extending truncate it is the old size,
+   *     because data beyond that was never part of the file
    */
   record Truncate(
       int truncateEpoch, long sizeBytes, ReplicaLocation location, ActorRef<Result<Done>> replyTo)
       implements ReplicaCommand {}
 
   /**
-   * Removes all objects; durable when answered. A replica that has none succeeds. What comes for
-   * the file later is refused with ESTALE.
+   * Removes all objects, if any, durably before the reply. Later requests for the file fail with
+   * ESTALE.
    */
   record Delete(ActorRef<Result<Done>> replyTo) implements ReplicaCommand {}
 
   /**
-   * As {@link Delete} of other files of the volume, without an entity for each. Asked of the
-   * Replica of the root directory, which has no content of its own. The answer names those that are
-   * deleted; the others, such as those that are in use, are to be asked for one by one.
+   * Deletes many files of the volume like {@link Delete}, without starting their entities. It is
+   * sent to the Replica of the root directory, which has no data. The reply lists the deleted
+   * files; the others, such as files in use, must be deleted one by one.
    */
   record DeleteFiles(List<Long> inodes, ActorRef<Result<List<Long>>> replyTo)
       implements ReplicaCommand {
@@ -77,15 +78,15 @@ public sealed interface ReplicaCommand {
     }
   }
 
-  /** Counts what there is; takes seconds for a million objects. */
+  /** Counts the stored objects; takes seconds for a million objects. */
   record Describe(ActorRef<Result<ReplicaDescription>> replyTo) implements ReplicaCommand {}
 
   /**
-   * Tells which parts of the objects from one on take space, for some hundred of them: of a file
-   * that is longer one asks again. A part that was written with zeros may be told or not.
+   * Lists the allocated extents of a few hundred objects, starting at the given one. Longer files
+   * need further requests. Ranges written with zeros may or may not be listed.
    *
-   * @param checks reads all copies of as many objects as take some tenths of a second instead, and
-   *     puts right what is bad in some of them; an earlier version does not
+   * @param checks scrub instead: read all replicas of objects for a few tenths of a second, and
+   *     repair bad ones. Older releases ignore it
    */
   record FindExtents(
       long fromObject, ActorRef<Result<ReplicaExtents>> replyTo, @Added boolean checks)
@@ -96,9 +97,9 @@ public sealed interface ReplicaCommand {
   }
 
   /**
-   * Gives a range of a set's segment back to the disk; for who keeps a copy of that alone.
+   * Deallocates a range of a set's segment. It is sent only to members that store a copy of it.
    *
-   * @param more of the same segment
+   * @param more further ranges of the same segment
    */
   record Free(long offset, long lengthBytes, @Added List<ByteRange> more)
       implements ReplicaCommand {
@@ -110,7 +111,7 @@ public sealed interface ReplicaCommand {
       this(offset, lengthBytes, List.of());
     }
 
-    /** Messages for all these ranges, so many in each. */
+    /** Splits the ranges into messages. */
     public static List<Free> of(List<ByteRange> ranges, int atOnce) {
       return ranges.stream()
           .gather(Gatherers.windowFixed(atOnce))
@@ -129,32 +130,33 @@ public sealed interface ReplicaCommand {
   }
 
   /**
-   * Has the OSD copy the file's content to another one, and leave it to that, while it is in use;
-   * answers how far it is. Once begun it is carried to its end, whether anybody asks or not. Fails
-   * where it came to nothing, once; who asks again has it begun anew.
+   * Migrates the file's data online to another OSD, and replies with the progress. A started
+   * migration runs to completion without polling. A failure is reported once, and the next request
+   * starts a new attempt.
    *
-   * @param to another OSD or set that has nothing of the file; empty to ask only. Where the content
-   *     is on its way already that is not changed
+   * @param to an OSD or set that stores nothing of the file; empty to query only. It does not
+   *     change the target of a running migration
    */
   record Move(Optional<OsdId> to, ActorRef<Result<MoveStatus>> replyTo) implements ReplicaCommand {}
 
   /**
-   * From the OSD that has the content: copies of it are about to come, as writes. What is left here
-   * of earlier ones goes. EEXIST where the file has content or clients here.
+   * Sent by a migration's source to announce that copies will follow as writes. The target discards
+   * the leftovers of earlier attempts. Fails with EEXIST if the file has data or clients at the
+   * target.
    *
-   * @param number of the attempt; ESTALE where there was a later one
-   * @param from who sends them: the parts of a striped file are at several, and EEXIST is for who
-   *     comes while another's part is on its way here
+   * @param number the attempt; ESTALE if there was a later one
+   * @param from the source. A striped file has several, and a second source gets EEXIST while
+   *     another part is migrating to this target
    */
   record Receive(
       int number, int truncateEpoch, ActorRef<Result<Done>> replyTo, @Added Optional<OsdId> from)
       implements ReplicaCommand {}
 
   /**
-   * From the same: all copies of that attempt count, and the content is this OSD's own.
+   * Sent by the source to commit a migration attempt. The target then owns the data.
    *
-   * @param places of appends in that epoch
-   * @param former who had it before, the last one first
+   * @param places the append state of that epoch
+   * @param former the previous OSDs of the data, most recent first
    */
   record Keep(
       int number,
@@ -164,21 +166,21 @@ public sealed interface ReplicaCommand {
       ActorRef<Result<Done>> replyTo)
       implements ReplicaCommand {}
 
-  /** From the same: the copies of that attempt, and of those before, come to nothing. */
+  /** Sent by the source to abort a migration attempt and all earlier ones. */
   record Discard(int number, ActorRef<Result<Done>> replyTo, @Added Optional<OsdId> from)
       implements ReplicaCommand {}
 
   /**
-   * Asks the OSD that has the content how an earlier one would answer a {@link Sync}, which may be
-   * gone; {@link Synced#UNKNOWN} where nothing is known of that one.
+   * Asks the current OSD how a previous OSD, which may be gone, would reply to a {@link Sync}. The
+   * reply is {@link Synced#UNKNOWN} if it has no record of that OSD.
    */
   record SyncOf(OsdId former, ActorRef<Result<Synced>> replyTo) implements ReplicaCommand {}
 
   /**
-   * Has a follower of a set verify and repair its copy of some objects. The master sends it to the
-   * follower's segment 0, and only if the follower has reported that it heals itself.
+   * Asks a follower of a set to verify and repair its copy of some objects. The master sends it to
+   * the follower's segment 0, and only if the follower has reported that it supports self-repair.
    *
-   * @param position of the set's log; fails with EBUSY if the follower does not reach it soon
+   * @param position a position in the set's log; EBUSY if the follower does not reach it soon
    */
   record CheckCopy(
       FileId file,

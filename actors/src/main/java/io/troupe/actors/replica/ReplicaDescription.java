@@ -3,11 +3,11 @@ package io.troupe.actors.replica;
 import java.util.List;
 
 /**
- * What one OSD holds of a file.
+ * A summary of one file's objects on one OSD.
  *
- * @param objects how many
- * @param firstObjects numbers of the first of them, at most {@link #MAX_LISTED}, ascending
- * @param allocatedBytes space that they take on the disk
+ * @param objects the number of objects
+ * @param firstObjects the lowest object numbers, at most {@link #MAX_LISTED}, ascending
+ * @param allocatedBytes the disk space that the objects use
  */
 public record ReplicaDescription(
     int truncateEpoch, long objects, List<Long> firstObjects, long allocatedBytes) {

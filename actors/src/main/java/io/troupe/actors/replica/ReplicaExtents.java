@@ -4,17 +4,17 @@ import io.troupe.actors.serialization.Added;
 import java.util.List;
 
 /**
- * Parts of objects that take space on one OSD; between them are holes, which read as zeros.
+ * The allocated extents of a file on one OSD, or a scrub result. Gaps between extents are holes,
+ * which read as zeros.
  *
  * @param extents ascending by object and offset
- * @param nextObject objects from this one on were not looked at; {@link Long#MAX_VALUE} if there
- *     are none
- * @param checked whether the objects before that were read, with all copies; there are no extents
+ * @param nextObject the first object not yet examined; {@link Long#MAX_VALUE} if there is none
+ * @param checked whether the examined objects were scrubbed on all replicas; there are no extents
  *     then
- * @param bytes that these have
- * @param mended places of which a copy was bad meanwhile, and is right again
- * @param damaged how many cannot be read
- * @param notCompared places of which a copy could not be read, or not be mended
+ * @param bytes the size of the scrubbed objects
+ * @param mended ranges that had a bad replica and were repaired
+ * @param damaged the number of unreadable objects
+ * @param notCompared ranges with a replica that could not be read or repaired
  */
 public record ReplicaExtents(
     List<Extent> extents,

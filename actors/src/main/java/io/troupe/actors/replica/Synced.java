@@ -3,20 +3,20 @@ package io.troupe.actors.replica;
 import io.troupe.actors.serialization.Added;
 
 /**
- * Answer to a sync.
+ * The reply to a sync.
  *
- * @param incarnation of what was synced: a write that was acknowledged by another one, and not
- *     synced there, is lost
- * @param boot of the OSD's machine: what was to be on stable storage soon, and is not known to be,
- *     may be lost where it was taken over under another one
- * @param takesRewrites whether what was lost can be {@linkplain
- *     io.troupe.actors.stream.ObjectRequest.Rewrite written again}
+ * @param incarnation the incarnation that synced. Writes that another incarnation acknowledged but
+ *     did not sync are lost
+ * @param boot the boot id of the OSD's machine. Data whose sync was still pending under another
+ *     boot id may be lost
+ * @param takesRewrites whether lost writes can be {@linkplain
+ *     io.troupe.actors.stream.ObjectRequest.Rewrite replayed}
  */
 public record Synced(long incarnation, long boot, @Added boolean takesRewrites) {
-  /** By no start of any OSD: whoever has written under one has lost it. */
+  /** Matches no incarnation of any OSD, so all unsynced writes count as lost. */
   public static final Synced UNKNOWN = new Synced(0, 0);
 
-  /** Of an OSD that takes no rewrites. */
+  /** Creates the reply of an OSD without write replay. */
   public Synced(long incarnation, long boot) {
     this(incarnation, boot, false);
   }

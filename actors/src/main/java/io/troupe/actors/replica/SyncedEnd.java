@@ -3,15 +3,15 @@ package io.troupe.actors.replica;
 import io.troupe.actors.fs.FileTime;
 
 /**
- * What an OSD has recorded of the writes that carried their file's modification time. An MRC
- * recovers the file's size from it if the writer dies before its next report.
+ * An OSD's record of the writes that carried their file's modification time. An MRC recovers the
+ * file's size from it if the writer dies before its next report.
  *
  * @param position the end of the furthest write, as an {@link
  *     io.troupe.actors.stream.ObjectPosition}
- * @param mtime of the latest write
+ * @param mtime the time of the latest write
  */
 public record SyncedEnd(int truncateEpoch, long position, FileTime mtime) {
-  /** Of a file without such writes. */
+  /** The value for a file without such writes. */
   public static final SyncedEnd NONE = new SyncedEnd(0, 0, FileTime.EPOCH);
 
   /** Combines two records. A truncate voids the writes of earlier epochs. */

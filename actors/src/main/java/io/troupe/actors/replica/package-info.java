@@ -1,7 +1,6 @@
 /**
- * The protocol of the Replica entity: one file's objects on one OSD. Bytes do not travel here but
- * in\n * {@link io.troupe.actors.stream}; this is the control side: sync, truncate, delete,
- * describe.
+ * The control protocol of the Replica entity, which owns one file's objects on one OSD: sync,
+ * truncate, delete and describe. Data travels through {@link io.troupe.actors.stream}.
  */
 @NullMarked
 package io.troupe.actors.replica;

@@ -14,13 +14,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Whose a key is, as its certificate says: {@code CN=name,OU=client or roles[,OU=grant],UID=id}.
+ * The identity in a key's certificate: {@code CN=name,OU=client or roles[,OU=grant],UID=id}.
  *
- * @param name a node's uuid, or what somebody has called a client
- * @param roles of a node; none of a client
- * @param id stays when the key is renewed, and is never given again: by it a key is withdrawn
- * @param grant of a client, which is a <i>guest</i> then: it speaks to gates and OSDs alone.
- *     Without one it is trusted as a node is
+ * @param name a node's UUID, or the name given to a client
+ * @param roles a node's roles; empty for a client
+ * @param id survives renewals and is never reused; revocations refer to it
+ * @param grant present for an untrusted client, which may talk only to gates and OSDs. A client
+ *     without a grant is trusted like a node
  */
 public record Bearer(String name, Set<Role> roles, String id, Optional<Grant> grant) {
   private static final String NAME = "[A-Za-z0-9][A-Za-z0-9._-]{0,63}";
@@ -42,27 +42,26 @@ public record Bearer(String name, Set<Role> roles, String id, Optional<Grant> gr
     roles = Set.copyOf(roles);
   }
 
-  /** Without a grant. */
+  /** Creates the subject of a node or trusted client. */
   public Bearer(String name, Set<Role> roles, String id) {
     this(name, roles, id, Optional.empty());
   }
 
-  /** A guest that has not had a key before. */
+  /** Creates the subject of an untrusted client, with a new id. */
   public static Bearer guest(String name, Grant grant) {
     return new Bearer(name, Set.of(), fresh(name, Set.of()).id(), Optional.of(grant));
   }
 
-  /** One that has not had a key before. */
   public static Bearer fresh(String name, Set<Role> roles) {
     return new Bearer(name, roles, UUID.randomUUID().toString().replace("-", ""));
   }
 
-  /** Empty for a certificate that no cluster has issued. */
+  /** Returns a certificate's subject; empty if no Troupe cluster issued the certificate. */
   public static Optional<Bearer> of(X509Certificate certificate) {
     return of(certificate.getSubjectX500Principal().getName());
   }
 
-  /** Of what {@link #subject} gives. */
+  /** Parses the output of {@link #subject}. */
   public static Optional<Bearer> of(String subject) {
     Matcher m = SUBJECT.matcher(subject);
     try {
@@ -80,8 +79,8 @@ public record Bearer(String name, Set<Role> roles, String id, Optional<Grant> gr
   }
 
   /**
-   * Whether that is a guest's whose grant this version cannot read: it must not pass for somebody's
-   * own certificate.
+   * Whether the name is that of an untrusted client whose grant this release cannot parse. It must
+   * not be mistaken for a certificate from an operator's own CA.
    */
   static boolean isUnreadable(String subject) {
     return subject.contains(",OU=" + CLIENT + ",OU=")
@@ -89,7 +88,7 @@ public record Bearer(String name, Set<Role> roles, String id, Optional<Grant> gr
         && of(subject).isEmpty();
   }
 
-  /** Of what {@link #kind} gives. */
+  /** Parses the output of {@link #kind}. */
   public static Set<Role> roles(String kind) {
     return kind.equals(CLIENT)
         ? Set.of()
@@ -98,7 +97,7 @@ public record Bearer(String name, Set<Role> roles, String id, Optional<Grant> gr
             .collect(Collectors.toSet());
   }
 
-  /** {@code client}, or a node's roles with blanks between them. */
+  /** Returns {@code client}, or a node's roles separated by spaces. */
   public static String kind(Set<Role> roles) {
     return roles.isEmpty()
         ? CLIENT
@@ -110,7 +109,7 @@ public record Bearer(String name, Set<Role> roles, String id, Optional<Grant> gr
         .formatted(name, kind(roles), grant.map(g -> ",OU=" + g.words()).orElse(""), id);
   }
 
-  /** Its id, as capabilities have it. */
+  /** Returns the id in the form that capabilities use. */
   public UUID uuid() {
     return new UUID(
         HexFormat.fromHexDigitsToLong(id, 0, 16), HexFormat.fromHexDigitsToLong(id, 16, 32));
@@ -120,7 +119,7 @@ public record Bearer(String name, Set<Role> roles, String id, Optional<Grant> gr
     return roles.isEmpty();
   }
 
-  /** Nodes with role dir issue and withdraw keys. */
+  /** Whether this is a DIR node, which can issue and revoke keys. */
   public boolean hasAuthority() {
     return roles.contains(Role.DIR);
   }

@@ -4,15 +4,20 @@ import java.util.Optional;
 import javax.crypto.BadPaddingException;
 import javax.net.ssl.SSLException;
 
-/** Why TLS has failed, for people. The JDK tells alerts by their names in its messages only. */
+/**
+ * Translates TLS failures into readable causes. The JDK exposes alerts only by name in its
+ * exception messages.
+ */
 public final class Causes {
-  /** TLS does not tell who is refused why. */
+  /** TLS does not give the rejected side a reason. */
   public static final String NOT_TAKEN =
       "the key of this process is refused: it was withdrawn, has expired or is of another cluster; the log of the other side says which";
 
   private Causes() {}
 
-  /** Empty where the other side has only ended the handshake, and knows why itself. */
+  /**
+   * Returns the cause; empty if the peer merely aborted the handshake and knows the reason itself.
+   */
   public static Optional<String> of(SSLException failure) {
     String said = String.valueOf(failure.getMessage());
     if (failure.getCause() instanceof BadPaddingException || said.contains("bad_record_mac")) {
@@ -29,7 +34,7 @@ public final class Causes {
     return said.contains("certificate") ? Optional.of(NOT_TAKEN) : Optional.empty();
   }
 
-  /** What a stranger has chosen, fit for a quoted value of the log. */
+  /** Sanitizes untrusted text for use as a quoted log value. */
   public static String printable(String text) {
     return text.replaceAll("[^ -~]|\"", "?");
   }

@@ -11,9 +11,9 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLEngineResult.Status;
 import javax.net.ssl.SSLException;
 
-/** A {@link Wire} through an engine of TLS. Its buffers are on the heap, where AES is fastest. */
+/** A {@link Wire} over a TLS engine. Its buffers are on the heap, where AES is fastest. */
 final class EngineWire implements Wire {
-  /** No record is longer. */
+  /** An upper bound on the size of a TLS record. */
   private static final int RECORD_BYTES = 17 << 10;
 
   /** Content type u8, version u16, length of the rest u16 (RFC 8446, section 5.1). */
@@ -26,11 +26,11 @@ final class EngineWire implements Wire {
   private final int batchBytes;
   private volatile boolean ready;
 
-  // Under the lock of this.
+  // Guarded by this.
   private final ByteBuffer sealed;
   private final List<ByteBuffer> early = new ArrayList<>();
 
-  // Of who receives.
+  // Used only by the receiving thread.
   private final ByteBuffer gathered = ByteBuffer.allocate(2 * RECORD_BYTES);
   private final ByteBuffer opened = ByteBuffer.allocate(RECORD_BYTES);
 
@@ -59,7 +59,7 @@ final class EngineWire implements Wire {
     seal();
   }
 
-  /** And what the engine has to say by itself. */
+  /** Encrypts and sends the data, and any handshake messages that the engine has pending. */
   private synchronized void seal(ByteBuffer... plain) throws IOException {
     sealed.clear();
     do {
@@ -148,17 +148,17 @@ final class EngineWire implements Wire {
     return gathered.remaining() < length && length <= RECORD_BYTES;
   }
 
-  /** Tells the other side that it is refused, where the engine has a word for that. */
+  /** Sends the engine's pending TLS alert, if any, to the peer. */
   private synchronized void alert() {
     try {
       engine.wrap(nothing(), sealed.clear());
       flush();
     } catch (IOException e) {
-      sealed.clear(); // it notices by the end of the connection
+      sealed.clear(); // the peer will see the connection close
     }
   }
 
-  /** One record; false where none is complete. */
+  /** Decrypts one record; returns false if no complete record is buffered. */
   private boolean open(Out plain) throws IOException {
     SSLEngineResult result = engine.unwrap(gathered, opened.clear());
     switch (result.getStatus()) {
@@ -178,7 +178,7 @@ final class EngineWire implements Wire {
     return true;
   }
 
-  /** With the handshake, or with the change of keys that TLS asks for after 128 GiB. */
+  /** Continues the handshake, or the key update that TLS requires after 128 GiB. */
   private synchronized void goOn(boolean finished) throws IOException {
     ready |= finished;
     for (Runnable task = engine.getDelegatedTask();

@@ -12,18 +12,18 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JDK's engine, and what it does not do: ends a connection whose key is withdrawn meanwhile,
- * says why one is refused, keeps guests from what is for nodes, and passes bytes on as they are
- * where the {@link Mode} allows that and the first one is none of TLS.
+ * Wraps the JDK's TLS engine to enforce Troupe's rules. It closes a connection whose key is
+ * revoked, reports why a peer is refused, and keeps untrusted clients off node-only connections. If
+ * the {@link Mode} allows it and the first byte is not TLS, it passes plaintext through.
  */
 final class GuardedEngine extends SSLEngine {
-  /** TLS begins with it, and nothing that Troupe says without. */
+  /** The first byte of a TLS connection. None of Troupe's plaintext protocols starts with it. */
   private static final byte HANDSHAKE = 22;
 
   private enum State {
-    /** Nothing has come yet. */
+    /** No byte has arrived yet. */
     UNDECIDED,
-    /** Its user has not heard yet that there is no handshake. */
+    /** Plaintext, but the caller has not yet been given a finished handshake. */
     BEGINS_PLAIN,
     PLAIN,
     TLS,
@@ -36,10 +36,12 @@ final class GuardedEngine extends SSLEngine {
   private final Consumer<String> refused;
   private volatile State state;
 
-  /** Set when the handshake ends, if the peer is a guest or has asked for the signpost. */
+  /** Set when the handshake ends, if the peer is untrusted or has asked for the discovery reply. */
   private volatile boolean getsSignpost;
 
-  /** What a guest is told where nothing is taken of it; empty where guests are served. */
+  /**
+   * The reply to an untrusted client on a node-only connection; empty if such clients are served.
+   */
   private final Optional<ByteBuffer> signpost;
 
   GuardedEngine(

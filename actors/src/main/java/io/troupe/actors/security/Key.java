@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a process proves itself with, and whom it believes.
+ * A process's key: its private key, its certificate chain and the CAs that it trusts.
  *
- * @param chain its own certificate first
- * @param authorities of which one has to have issued the certificate of the other side
+ * @param chain starts with the process's own certificate
+ * @param authorities the trusted CAs; one of them must have issued the peer's certificate
  */
 public record Key(
     PrivateKey secret, List<X509Certificate> chain, List<X509Certificate> authorities) {
@@ -24,12 +24,12 @@ public record Key(
     authorities = List.copyOf(authorities);
   }
 
-  /** One that believes the last of its chain. */
+  /** Creates credentials that trust the last certificate of their chain. */
   public Key(PrivateKey secret, List<X509Certificate> chain) {
     this(secret, chain, List.of(chain.getLast()));
   }
 
-  /** What a new key is made of. */
+  /** Generates a P-256 key pair. */
   public static KeyPair pair() {
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
@@ -44,12 +44,12 @@ public record Key(
     return chain.getFirst();
   }
 
-  /** Empty for a key that is not of a cluster's own authority. */
+  /** Returns the certificate's subject; empty unless a cluster's built-in CA issued it. */
   public Optional<Bearer> bearer() {
     return Bearer.of(certificate());
   }
 
-  /** Why a certificate does not count at that time; it goes on from "the key of …". */
+  /** Returns why a certificate is invalid at the given time, worded to follow "the key of …". */
   public static Optional<String> whyInvalid(X509Certificate certificate, Instant now) {
     Instant from = certificate.getNotBefore().toInstant();
     Instant until = certificate.getNotAfter().toInstant();
@@ -59,7 +59,7 @@ public record Key(
     return now.isAfter(until) ? Optional.of("has expired at " + until) : Optional.empty();
   }
 
-  /** Without the secret. */
+  /** Returns the subject name, without the private key. */
   @Override
   public String toString() {
     return certificate().getSubjectX500Principal().getName();

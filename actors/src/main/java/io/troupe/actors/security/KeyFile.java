@@ -33,10 +33,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a key lies: as {@link Pem}, or PKCS#12.
+ * A key file, in {@link Pem} or PKCS#12 format.
  *
- * @param authorities certificates as PEM; where there are none the last of the key's chain is it
- * @param password has that of PKCS#12 in its first line
+ * @param authorities a PEM file of trusted CAs; by default, the last certificate of the key's chain
+ * @param password a file whose first line is the PKCS#12 password
  */
 public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> password) {
   public static final String KEY = "troupe.tls.key";
@@ -50,7 +50,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     this(path, Optional.empty(), Optional.empty());
   }
 
-  /** The one that is configured. */
+  /** Returns the configured key file, if any. */
   public static Optional<KeyFile> of(Config config) {
     return path(config, KEY)
         .map(p -> new KeyFile(p, path(config, AUTHORITIES), path(config, PASSWORD)));
@@ -62,7 +62,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
         .map(p -> Path.of(p).toAbsolutePath());
   }
 
-  /** Throws with a line that names the file, and what is wrong with it. */
+  /** Reads the key. An exception's message names the file and the problem. */
   public Key read() throws IOException {
     byte[] bytes = bytes(path);
     String text = new String(bytes, StandardCharsets.ISO_8859_1);
@@ -146,7 +146,10 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     throw new GeneralSecurityException("there is no private key with a certificate in it");
   }
 
-  /** Else each handshake would fail, at the other side, and say nothing of the cause. */
+  /**
+   * Checks that key and certificate match. Otherwise every handshake would fail at the peer, with
+   * no hint of the cause.
+   */
   private static void requirePair(Key key) throws GeneralSecurityException {
     String algorithm =
         switch (key.secret().getAlgorithm()) {
@@ -163,7 +166,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     }
   }
 
-  /** Whether its files are that user's, or root's. */
+  /** Whether the key and CA files belong to the given user or to root. */
   public boolean isOf(UserPrincipal user) throws IOException {
     for (Path file : Stream.concat(Stream.of(path), authorities.stream()).toList()) {
       if (!Files.getOwner(file, LinkOption.NOFOLLOW_LINKS).equals(user)
@@ -174,7 +177,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     return true;
   }
 
-  /** Changes when one of its files does. */
+  /** Returns the modification times of the key and CA files, to detect changes. */
   public List<Long> stamp() {
     return Stream.concat(Stream.of(path), authorities.stream())
         .map(file -> file.toFile().lastModified())
@@ -182,8 +185,8 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
   }
 
   /**
-   * Replaces it, whole or not at all, and durably. A new one is for its owner alone; another keeps
-   * owner, group and mode as far as this user may.
+   * Writes the key atomically and durably. A new file is accessible only to its owner. An existing
+   * file keeps its owner, group and mode, as far as this user can set them.
    */
   public void write(Key key) throws IOException {
     boolean isThere = Files.exists(path);
@@ -204,7 +207,10 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     }
   }
 
-  /** As far as this user may; a group that is another one gets nothing. */
+  /**
+   * Copies group, mode and owner as far as permitted. If the group cannot be set, the file stays
+   * private.
+   */
   private static void giveTo(PosixFileAttributes was, Path file) throws IOException {
     PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
     try {

@@ -5,22 +5,22 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What {@code troupe.security} says. Processes of neighbouring modes work together, so a cluster in
- * use gets from the first to the last.
+ * The values of {@code troupe.security}. Adjacent modes interoperate, so a running cluster can move
+ * from the first to the last step by step.
  */
 public enum Mode {
-  /** Knows no TLS. */
+  /** No TLS. */
   NONE,
-  /** Takes connections with and without TLS, and makes them without. */
+  /** Accepts TLS and plaintext, and connects with plaintext. */
   ACCEPT,
-  /** Takes both, and makes them with TLS. */
+  /** Accepts TLS and plaintext, and connects with TLS. */
   PREFER,
-  /** Nothing but TLS, with a key on both sides. */
+  /** Mutual TLS only. */
   TLS;
 
   public static final String KEY = "troupe.security";
 
-  /** Empty for {@code auto}. */
+  /** Returns the configured mode; empty for {@code auto}. */
   public static Optional<Mode> of(Config config) {
     String word = config.getString(KEY);
     if (word.equals("auto")) {

@@ -7,7 +7,10 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/** Shows the one key that there is, whatever is asked for: the other side says what is wrong. */
+/**
+ * Always presents the process's only key, whatever the peer asks for, so that the peer can report
+ * what is wrong with it.
+ */
 final class OwnKey extends X509ExtendedKeyManager {
   private static final String ALIAS = "own";
 

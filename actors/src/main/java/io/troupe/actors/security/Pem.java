@@ -20,7 +20,7 @@ public final class Pem {
 
   private Pem() {}
 
-  /** The secret, then the chain. */
+  /** Encodes the private key, followed by the chain. */
   public static String of(Key key) {
     return block(SECRET, key.secret().getEncoded()) + of(key.chain());
   }
@@ -58,7 +58,7 @@ public final class Pem {
     }
   }
 
-  /** At least one. */
+  /** Parses the certificates in the text, and throws if there is none. */
   public static List<X509Certificate> certificates(String text) throws GeneralSecurityException {
     List<X509Certificate> found = new ArrayList<>();
     for (byte[] bytes : blocks(CERTIFICATE, text)) {
@@ -73,7 +73,7 @@ public final class Pem {
     return found;
   }
 
-  /** Of what {@link #of(Key)} gives, in whichever order secret and chain stand. */
+  /** Parses a private key and its chain, in either order. */
   public static Key key(String text) throws GeneralSecurityException {
     List<X509Certificate> chain = certificates(text);
     List<byte[]> secrets = blocks(SECRET, text);

@@ -2,11 +2,11 @@ package io.troupe.actors.security;
 
 import java.nio.ByteBuffer;
 
-/** For who gathers a stream of bytes that comes in pieces of any size. */
+/** Buffer operations for reassembling a byte stream that arrives in chunks of any size. */
 public final class Pieces {
   private Pieces() {}
 
-  /** As many as there are, and fit; how many. */
+  /** Moves as many bytes as are available and fit, and returns their number. */
   public static int move(ByteBuffer from, ByteBuffer to) {
     int bytes = Math.min(from.remaining(), to.remaining());
     to.put(to.position(), from, from.position(), bytes).position(to.position() + bytes);
@@ -14,12 +14,12 @@ public final class Pieces {
     return bytes;
   }
 
-  /** Takes all that is left of a buffer which is another's again soon. */
+  /** Consumes the remaining bytes of a borrowed buffer, and returns a copy. */
   public static ByteBuffer keep(ByteBuffer lent) {
     return ByteBuffer.allocate(lent.remaining()).put(lent).flip();
   }
 
-  /** As {@link ByteBuffer#compact}; what is long is not copied for each of its pieces. */
+  /** Like {@link ByteBuffer#compact}, but does not recopy a long message after every chunk. */
   public static void compact(ByteBuffer gathered) {
     if (gathered.position() > 0) {
       gathered.compact();

@@ -18,27 +18,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the connections of one process are made with: its {@link Mode}, its key of the moment, and
- * who is withdrawn. An ActorSystem has it among its setups. Thread-safe.
+ * The TLS state of one process: its {@link Mode}, its current key and the revoked keys. An
+ * ActorSystem holds it as a setup. Thread-safe.
  */
 public final class Security extends Setup {
   private static final Logger LOG = LoggerFactory.getLogger(Security.class);
 
-  /** Of a process without a key. */
+  /** The context of a process without a key. */
   public static final Security NONE = new Security(Mode.NONE, Optional.empty());
 
   /**
-   * The ALPN protocol with which a trusted client asks at the cluster port for what {@link
-   * #tellGuests} has set. Nodes of release 0.2 do not select it.
+   * The ALPN protocol with which a trusted client requests the {@linkplain #tellGuests discovery
+   * reply} at the cluster port. Nodes of release 0.2 do not select it.
    */
   public static final String SIGNPOST_PROTOCOL = "troupe-signpost";
 
   static final String NO_KEY = "a process without a key has tried to connect";
 
-  /** Who is refused tries again each second. */
+  /** Limits repeated log lines, since a refused peer retries every second. */
   private static final long TELL_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  /** Strangers choose the names in them. */
+  /** Causes contain names that unauthenticated peers choose, so their number needs a bound. */
   private static final int MOST_CAUSES = 100;
 
   private final Mode mode;
@@ -69,26 +69,26 @@ public final class Security extends Setup {
     return key;
   }
 
-  /** For new connections; those that are there go on. */
+  /** Uses a renewed key for new connections. Existing connections are unaffected. */
   public void use(Key renewed) {
     key = key.map(former -> renewed);
   }
 
-  /** Its connections end with the next thing that either side says. */
+  /** Revokes a key. Its connections close when either side next sends. */
   public void withdraw(Bearer bearer) {
     withdrawn.add(bearer.id());
   }
 
-  /** For one connection. */
+  /** Creates the trust manager for one connection. */
   public Trust trust() {
     List<X509Certificate> authorities = key.map(Key::authorities).orElse(List.of());
     return new Trust(chain -> authorities, bearer -> withdrawn.contains(bearer.id()));
   }
 
   /**
-   * For one connection; not of {@link Mode#NONE}.
+   * Creates the engine for one connection. Not available in {@link Mode#NONE}.
    *
-   * @param connects else it is the side that has accepted it
+   * @param connects true for the client side, false for the accepting side
    */
   public SSLEngine engine(boolean connects) {
     return engine(connects, Optional.of(ByteBuffer.wrap(signpost)));
@@ -104,17 +104,20 @@ public final class Security extends Setup {
     return new GuardedEngine(tls, trust, mode, forGuests, this::refused);
   }
 
-  /** For a connection that this process has made. */
+  /** Creates the transport for an outgoing connection. */
   public Wire connecting(Wire.Out out) {
     return mode.speaksTls() ? new EngineWire(engine(true, Optional.empty()), out) : Wire.plain(out);
   }
 
-  /** For one that it has accepted, of a node. */
+  /** Creates the transport for an incoming connection from a trusted peer. */
   public Wire accepting(Wire.Out out) {
     return accepting(out, Optional.of(ByteBuffer.allocate(0)));
   }
 
-  /** The same of anybody: who reads has to ask for {@link Wire#guest}. */
+  /**
+   * Creates the transport for an incoming connection from any peer. The reader must check {@link
+   * Wire#guest}.
+   */
   public Wire acceptingGuests(Wire.Out out) {
     return accepting(out, Optional.empty());
   }
@@ -123,27 +126,27 @@ public final class Security extends Setup {
     return mode == Mode.NONE ? Wire.plain(out) : new EngineWire(engine(false, forGuests), out);
   }
 
-  /** What a guest is told from now on that comes to the port of the cluster. */
+  /** Sets the reply for untrusted clients that connect to the cluster port. */
   public void tellGuests(byte[] bytes) {
     signpost = bytes;
   }
 
-  /** That of this process, where it is a guest of its cluster. */
+  /** Returns this process's grant, if it is an untrusted client. */
   public Optional<Grant> grant() {
     return mode.speaksTls() ? key.flatMap(Key::bearer).flatMap(Bearer::grant) : Optional.empty();
   }
 
-  /** Tells of somebody who has said something without TLS. */
+  /** Logs that a peer tried to connect without TLS. */
   public void refusedPlain() {
     refused(NO_KEY);
   }
 
-  /** Logs it, unless the same was lately. */
+  /** Logs a refused connection, unless the same cause was logged recently. */
   public void refused(String cause) {
     tell("connection-refused", cause);
   }
 
-  /** The same of something that a guest has asked for. */
+  /** Logs a refused request of an untrusted client, unless the same cause was logged recently. */
   public void refusedRequest(String cause) {
     tell("request-refused", cause);
   }

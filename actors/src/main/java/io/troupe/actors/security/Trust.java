@@ -24,13 +24,13 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Whether the other side of one connection is let in: by the JDK's rules for paths of certificates,
- * with a cause that people can read. Names of hosts do not count: a key is what makes a member.
+ * Authenticates the peer of one connection by the JDK's certificate path validation, and gives a
+ * readable cause for a refusal. Host names are not verified: the key alone proves membership.
  */
 public final class Trust extends X509ExtendedTrustManager {
   private static final String[] PROTOCOLS = {"TLSv1.3"};
 
-  /** The first is the fastest, where processors have AES. */
+  /** The first suite is the fastest on processors with AES instructions. */
   private static final String[] SUITES = {
     "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"
   };
@@ -41,13 +41,16 @@ public final class Trust extends X509ExtendedTrustManager {
   private volatile Optional<Bearer> bearer = Optional.empty();
   private volatile Optional<String> refusal = Optional.empty();
 
-  /** Shown by who has logged in. Its connections end with it: nobody withdraws who has left. */
+  /**
+   * The peer's certificate if it comes from a login. The connection ends when it expires, because
+   * the keys of users who have left are not revoked.
+   */
   private volatile Optional<X509Certificate> login = Optional.empty();
 
   /**
-   * For one connection.
+   * Creates a trust manager for one connection.
    *
-   * @param authorities that are believed, given the chain that is shown
+   * @param authorities returns the trusted CAs for the presented chain
    */
   public Trust(UnaryOperator<List<X509Certificate>> authorities, Predicate<Bearer> isWithdrawn) {
     this.authorities = authorities;
@@ -55,9 +58,9 @@ public final class Trust extends X509ExtendedTrustManager {
   }
 
   /**
-   * A context of its own, so that no session is resumed without a look at the certificate.
+   * Creates a separate context, so that session resumption cannot skip the certificate check.
    *
-   * @param own shown to the other side
+   * @param own the key to present to the peer
    */
   public SSLContext context(Optional<Key> own) {
     try {
@@ -72,27 +75,27 @@ public final class Trust extends X509ExtendedTrustManager {
     }
   }
 
-  /** What all connections are made with. */
+  /** Returns the protocols and cipher suites of all connections. */
   public static SSLParameters parameters() {
     return new SSLParameters(SUITES, PROTOCOLS);
   }
 
-  /** Whether the other side has shown a certificate that counts. */
+  /** Whether the peer has presented a valid certificate. */
   public boolean hasAdmitted() {
     return admitted;
   }
 
-  /** Whose that is, where the cluster has issued it. */
+  /** Returns the peer's subject, if the cluster issued its certificate. */
   public Optional<Bearer> bearer() {
     return bearer;
   }
 
-  /** The same, where that has a grant. */
+  /** Returns the peer's subject, if the peer is an untrusted client. */
   Optional<Bearer> guest() {
     return bearer.filter(b -> b.grant().isPresent());
   }
 
-  /** Why the other side is not let in, or not any more. */
+  /** Returns why the peer was refused, or is no longer accepted. */
   public Optional<String> refusal() {
     Optional<Bearer> known = bearer;
     Optional<String> over = login.flatMap(shown -> Key.whyInvalid(shown, Instant.now()));

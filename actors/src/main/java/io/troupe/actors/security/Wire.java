@@ -5,41 +5,44 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * One end of a stream of bytes, encrypted where that is wanted. It does no I/O: what comes in is
- * handed to it, what is to go out it hands to its {@link Out}.
+ * One end of a byte stream, optionally encrypted. It does no I/O: the caller passes in the received
+ * bytes, and outgoing bytes go to its {@link Out}.
  */
 public interface Wire {
-  /** Takes bytes, in the order of the calls. They are another's again when it returns. */
+  /** Consumes bytes in call order. The buffer may be reused after the call returns. */
   interface Out {
     void take(ByteBuffer bytes) throws IOException;
 
-    /** An encrypting wire passes a long message in pieces of exactly this size, and a last one. */
+    /**
+     * Returns the chunk size. With TLS, all chunks of a message but the last have exactly this
+     * size.
+     */
     default int batchBytes() {
       return 64 << 10;
     }
   }
 
-  /** Sends all of them, from any thread; what comes before it {@link #isReady} waits for that. */
+  /** Sends all bytes. Data is queued until {@link #isReady}. Thread-safe. */
   void send(ByteBuffer... plain) throws IOException;
 
   /**
-   * Takes in all that has come, by one thread at a time.
+   * Consumes all received bytes. Only one thread at a time may call it.
    *
-   * @param plain gets what that completes; the first bytes of one {@link #send} come together, and
-   *     behind none of another, where it is encrypted
-   * @throws IOException where the other side is refused, or has ended: nothing more is to be said
+   * @param plain receives the decoded data. With TLS, the first bytes of each {@link #send} arrive
+   *     together, at the start of a buffer
+   * @throws IOException if the peer is refused or has closed; the transport is then unusable
    */
   void receive(ByteBuffer came, Out plain) throws IOException;
 
   /** Whether the handshake is over. */
   boolean isReady();
 
-  /** Who is at the other end, where that has a grant. */
+  /** Returns the peer's subject, if the peer is an untrusted client. */
   default Optional<Bearer> guest() {
     return Optional.empty();
   }
 
-  /** One that changes nothing. */
+  /** Returns a plaintext transport. */
   static Wire plain(Out out) {
     return new Wire() {
       @Override

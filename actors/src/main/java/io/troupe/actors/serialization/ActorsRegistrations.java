@@ -108,7 +108,7 @@ import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.actors.volume.XattrMode;
 
-/** The vocabulary's own classes. New ones go behind the last of their group. */
+/** The Kryo registrations of this module. Append new classes to the end of their group. */
 public final class ActorsRegistrations implements KryoRegistrations {
   @Override
   public void register(Registrar r) {
@@ -176,7 +176,7 @@ public final class ActorsRegistrations implements KryoRegistrations {
         VolumeCommand.EndTruncate.class,
         VolumeCommand.ReleaseOrphan.class,
         VolumeCommand.OpenFile.class);
-    // 176 was one that is no more.
+    // Id 176 is retired.
     r.addAll(177, VolumeCommand.CloseFiles.class, VolumeCommand.Once.class, OperationId.class);
     r.addAll(
         180,
@@ -192,7 +192,7 @@ public final class ActorsRegistrations implements KryoRegistrations {
         VolumeCommand.ClaimLocks.class,
         VolumeCommand.Relocate.class);
     r.addAll(200, FileCommand.Open.class, FileCommand.Close.class, FileCommand.Truncate.class);
-    // 203 was one that is no more.
+    // Id 203 is retired.
     r.addAll(
         204,
         FileCommand.Unlinked.class,
@@ -291,7 +291,7 @@ public final class ActorsRegistrations implements KryoRegistrations {
         Climbed.To.class,
         Climbed.Held.class,
         VolumeCommand.Retire.class);
-    // In the numbers of the lease module, as far as they are free there.
+    // The lease module registers ids 400 and 420.
     r.addAll(
         401,
         Ballot.class,

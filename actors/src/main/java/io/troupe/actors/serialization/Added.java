@@ -7,15 +7,15 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a component that a record did not have at first. Such components stand last. Who does not
- * know one yet leaves it out when it writes, and skips it when it reads; left out it is what its
- * type has for nothing: 0, false, an empty text, list or {@code Optional}.
+ * Marks a record component that was added in a later release. Such components come last. An older
+ * release omits the component when writing and skips it when reading. A missing component gets its
+ * type's empty value: 0, false, or an empty string, list or {@code Optional}.
  *
- * <p>Who does not know a component also loses it, when it stores again what it has read. One that
- * must not get lost is set when the cluster has come to a {@link
- * io.troupe.actors.directory.Protocol} whose nodes all know it.
+ * <p>An older release therefore loses the component when it rewrites a record. If a value must not
+ * be lost, set it only once the cluster has reached a {@link io.troupe.actors.directory.Protocol}
+ * at which all nodes know it.
  *
- * <p>A component is never removed, moved, or given another type: what is stored has it.
+ * <p>Never remove, reorder or retype a component, since stored records contain it.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

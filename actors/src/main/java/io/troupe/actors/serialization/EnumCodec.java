@@ -5,7 +5,7 @@ import com.esotericsoftware.kryo.kryo5.Serializer;
 import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
 
-/** An enum as its ordinal: constants are only ever added behind the last. */
+/** Serializes an enum as its ordinal, so new constants must be appended. */
 final class EnumCodec extends Serializer<Object> {
   private final Object[] constants;
 

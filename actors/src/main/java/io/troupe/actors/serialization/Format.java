@@ -1,10 +1,13 @@
 package io.troupe.actors.serialization;
 
-/** Layouts of serialized records, told apart by their first byte. Stored bytes may have any. */
+/**
+ * The layouts of serialized records, identified by their first byte. Stored data may use any of
+ * them.
+ */
 enum Format {
-  /** Up to commit 1ef71b5: components alone, so that a record cannot grow. Only read. */
+  /** The format of release 0.1: components only, so a record cannot grow. Read-only. */
   WITHOUT_LENGTHS(1),
-  /** Each record's length stands before its components. */
+  /** Each record is prefixed with its length. */
   WITH_LENGTHS(2);
 
   static final Format NEWEST = WITH_LENGTHS;

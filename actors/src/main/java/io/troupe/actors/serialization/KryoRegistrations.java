@@ -1,11 +1,11 @@
 package io.troupe.actors.serialization;
 
 /**
- * What a module wants to be able to serialize; found by {@link java.util.ServiceLoader}. Numbers
- * are part of the wire and disk format: they are never changed nor used again.
+ * The serializable classes of a module, found by {@link java.util.ServiceLoader}. Ids are part of
+ * the wire and disk format, and must never be changed or reused.
  *
- * <p>Ranges: actors 100–299, mrc 300–349, osd 350–399, lease 400–429, sharding 430–479, gateway
- * 480–529.
+ * <p>The modules' ids interleave: mrc 300–329, lease 400 and 420–429, sharding 430–479 and 530,
+ * gateway 480–529. The actors module uses 100–299, 330–349, 401–419 and ids from 540 on.
  */
 public interface KryoRegistrations {
   /** Adds the module's records and enums. */

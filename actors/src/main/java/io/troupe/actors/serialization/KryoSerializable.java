@@ -1,4 +1,4 @@
 package io.troupe.actors.serialization;
 
-/** Marks what Pekko hands to {@link KryoSerializer} and is none of the protocols of this module. */
+/** Binds a type to {@link KryoSerializer} if it is not part of one of this module's protocols. */
 public interface KryoSerializable {}

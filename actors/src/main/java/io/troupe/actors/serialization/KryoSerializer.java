@@ -34,18 +34,18 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   private static final int NAME_ID = 100;
   private static final int INITIAL_BUFFER_BYTES = 1 << 10;
 
-  /** A message that is larger is a design error: content travels in object frames. */
+  /** A larger message is a design error, since file data travels over object streams. */
   private static final int MAX_BUFFER_BYTES = 16 << 20;
 
   private static final int MAX_POOLED = 32;
 
-  /** Larger buffers are given to the collector after use. */
+  /** Larger buffers are not pooled. */
   private static final int MAX_KEPT_BUFFER_BYTES = 256 << 10;
 
   private final Map<Class<?>, Integer> registrations;
   private final Pool<Worker> workers;
 
-  /** For what an earlier version stored. */
+  /** Kryo instances for the format without record lengths. */
   private final Pool<Kryo> earlier;
 
   /** One thread's Kryo with its output buffer. */
@@ -74,12 +74,12 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
         };
   }
 
-  /** A serializer for requests and answers that name no actor other than the asker. */
+  /** Returns a serializer for messages whose only actor reference is the reply address. */
   public static KryoSerializer withoutActorSystem() {
     return new KryoSerializer(new Values());
   }
 
-  /** That of a system, where it is bound to our messages. */
+  /** Returns the system's serializer for Troupe messages. */
   public static KryoSerializer of(ActorSystem<?> system) {
     try {
       return (KryoSerializer)
@@ -158,9 +158,9 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   }
 
   /**
-   * The same of a request, for {@link #fromBinary(byte[], ActorRef)}.
+   * Serializes a request for {@link #fromBinary(byte[], ActorRef)}.
    *
-   * @param asker stands for who will have asked at the other end
+   * @param asker the reply address; it is written as a placeholder that the receiver fills in
    */
   public byte[] toBinary(Object request, ActorRef<?> asker) {
     Worker w = workers.obtain();
@@ -190,7 +190,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     try {
       w.kryo.writeClassAndObject(w.out, o);
     } catch (IllegalArgumentException e) {
-      // Kryo's own answer to a class that is not registered.
+      // Kryo throws this for an unregistered class.
       throw new SerializationException("not registered with Kryo: " + e.getMessage(), e);
     } catch (KryoException e) {
       throw new SerializationException("cannot serialize " + o.getClass().getName(), e);
@@ -232,15 +232,15 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   }
 
   /**
-   * Reads a request of {@link #toBinary(Object, ActorRef)}.
+   * Deserializes a request from {@link #toBinary(Object, ActorRef)}.
    *
-   * @param asker takes the answer: comes in the place of who was left open there
+   * @param asker replaces the placeholder for the reply address
    */
   public Object fromBinary(byte[] request, ActorRef<?> asker) {
     return fromBinary(request, asker, Optional.empty());
   }
 
-  /** The same of who may name no actor of the cluster. */
+  /** Deserializes a request from a client that must not refer to actors of the cluster. */
   public Object fromBinary(byte[] request, ActorRef<?> asker, Others others) {
     try {
       return fromBinary(request, asker, Optional.of(others));

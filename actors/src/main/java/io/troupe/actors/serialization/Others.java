@@ -2,9 +2,12 @@ package io.troupe.actors.serialization;
 
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** The actors that stand in the place of those which a stranger names in a request. */
+/**
+ * Maps the actor addresses in a request to local proxy actors, for a client that must not address
+ * actors of the cluster.
+ */
 @FunctionalInterface
 public interface Others {
-  /** Throws a {@link SerializationException} where there is none. */
+  /** Returns the proxy, or throws a {@link SerializationException} if there is none. */
   ActorRef<?> at(String address);
 }

@@ -23,12 +23,11 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record as its components in order, each by its static type; no names, no nulls. Reading goes
- * through the canonical constructor, so that whatever it checks is checked of foreign bytes too.
+ * Serializes a record as its components in order, by static type, without names or nulls. Reading
+ * calls the canonical constructor, so its validation also applies to received data.
  *
- * <p>The length of a record stands before it, so that who knows fewer components than the writer
- * skips the rest, and who knows more sees that they are missing: see {@link Added}. {@link Format}
- * 1 had no lengths.
+ * <p>A record is prefixed with its length, so a reader can skip unknown components and detect
+ * missing ones: see {@link Added}. {@link Format} 1 has no lengths.
  */
 final class RecordCodec extends Serializer<Object> {
   /** How a component is written, decided once from its static type. */
@@ -50,7 +49,7 @@ final class RecordCodec extends Serializer<Object> {
     ANY
   }
 
-  /** Of a length that is written before it is known; as many bytes as the largest record needs. */
+  /** The size of a length prefix that fits the largest record. */
   private static final int WIDE = 4;
 
   /** Shared by all Kryo instances, so that the JVM compiles each handle once. */
@@ -67,7 +66,7 @@ final class RecordCodec extends Serializer<Object> {
   private final Format format;
   private final Kind[] kinds;
 
-  /** How many components the record had at first. */
+  /** The number of components without {@link Added}. */
   private final int first;
 
   /** Bytes left free for the length: a guess, so that long records are seldom moved. */
@@ -75,7 +74,7 @@ final class RecordCodec extends Serializer<Object> {
 
   private final Class<?>[] componentTypes;
 
-  /** Of what lists, sets and optionals hold, which no constructor checks. */
+  /** The element types of lists, sets and optionals, which constructors do not check. */
   private final Class<?>[] elementTypes;
 
   /**
@@ -173,7 +172,9 @@ final class RecordCodec extends Serializer<Object> {
     return count;
   }
 
-  /** What a component is that the writer did not know; null where there is no such value. */
+  /**
+   * Returns the value of a component that the writer omitted; null if the type has no empty value.
+   */
   private static @Nullable Object nothing(Kind kind) {
     return switch (kind) {
       case LONG -> 0L;
@@ -254,7 +255,7 @@ final class RecordCodec extends Serializer<Object> {
     writeLength(out.getBuffer(), start, needed, length);
   }
 
-  /** Kryo's positive varint, in more bytes than it may need. */
+  /** Writes Kryo's positive varint, padded to the given number of bytes. */
   private static void writeLength(byte[] buffer, int at, int bytes, int length) {
     for (int i = 0; i < bytes; i++) {
       int more = i < bytes - 1 ? 0x80 : 0;
@@ -299,7 +300,9 @@ final class RecordCodec extends Serializer<Object> {
     return record;
   }
 
-  /** Reads so many components, or up to the limit where the rest are added ones. */
+  /**
+   * Reads up to {@code count} components. Added components may be missing at the end of the input.
+   */
   private Object read(Kryo kryo, Input in, int count) {
     Object[] args = new Object[kinds.length];
     for (int i = 0; i < kinds.length; i++) {

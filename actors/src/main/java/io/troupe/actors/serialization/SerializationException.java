@@ -1,9 +1,6 @@
 package io.troupe.actors.serialization;
 
-/**
- * Something cannot be turned into bytes, or bytes into something; the message names the class or
- * cause.
- */
+/** Serialization or deserialization has failed. The message names the class or the cause. */
 public final class SerializationException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -17,17 +17,25 @@ import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values inside of messages: each kind with a tag where the static type does not tell it.
+ * Serializes the values inside messages. A value has a tag if its static type does not determine
+ * its kind.
  *
  * <pre>
- *   0 registered class: Kryo's class number, then its fields   5 text: length, UTF-8
- *   1 list: count, tagged values                               6 optional: presence, tagged value
- *   2 bytes: length, bytes                                     7 actor: text; empty: who asks
- *   3 long: 8 bytes                                            8 uuid: 16 bytes
- *   4 int: 4 bytes                                             9 boolean   10 duration   11 instant
+ *  0 registered class: Kryo's class number, then its fields
+ *  1 list: count, tagged values
+ *  2 bytes: length, bytes
+ *  3 long: 8 bytes
+ *  4 int: 4 bytes
+ *  5 text: length, UTF-8
+ *  6 optional: presence, tagged value
+ *  7 actor: text; empty for the reply address
+ *  8 uuid: 16 bytes
+ *  9 boolean
+ * 10 duration
+ * 11 instant
  * </pre>
  *
- * A length or count is checked against what is left of the input before anything is allocated.
+ * A length or count is checked against the remaining input before anything is allocated.
  */
 final class Values {
   private static final int REGISTERED = 0;
@@ -52,7 +60,7 @@ final class Values {
     this.resolver = Optional.of(resolver);
   }
 
-  /** For a process without an ActorSystem: the asker is the only actor that a message may name. */
+  /** For a process without an ActorSystem, whose messages may name only the reply address. */
   Values() {
     this.resolver = Optional.empty();
   }
@@ -193,13 +201,13 @@ final class Values {
     return in.readBoolean() ? OptionalInt.of(in.readInt()) : OptionalInt.empty();
   }
 
-  /** Who asks has no address in the next object: it is the one that the other end names. */
-  @SuppressWarnings("unchecked") // Kryo keeps what its users want, by whatever keys
+  /** Sets the reply address for the next object. On the wire it is an empty placeholder. */
+  @SuppressWarnings("unchecked") // Kryo's graph context is an untyped map
   static void setAsker(Kryo kryo, ActorRef<?> asker) {
     kryo.getGraphContext().put(ASKER, asker);
   }
 
-  /** All other actors in the next object are what this makes of their addresses. */
+  /** Sets the resolver for all other actor addresses in the next object. */
   @SuppressWarnings("unchecked")
   static void setOthers(Kryo kryo, Others others) {
     kryo.getGraphContext().put(OTHERS, others);

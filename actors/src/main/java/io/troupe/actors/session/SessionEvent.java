@@ -5,7 +5,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
 
-/** Told to a client's session. */
+/** A notification to a client's session. */
 public sealed interface SessionEvent {
   /**
    * A file that the session holds open is gone with its volume; every further request gets ESTALE.
@@ -13,8 +13,8 @@ public sealed interface SessionEvent {
   record FileGone(FileId file) implements SessionEvent {}
 
   /**
-   * Others want locks of a file, or what the session waits for may be free: it is to tell what it
-   * has and wants, by {@link VolumeCommand.TellLocks}.
+   * Other clients request locks on a file, or a lock that the session waits for may be free. The
+   * session must report its locks and requests with {@link VolumeCommand.TellLocks}.
    */
   record LocksWanted(FileId file) implements SessionEvent {}
 

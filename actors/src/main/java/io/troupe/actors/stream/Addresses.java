@@ -11,16 +11,17 @@ import java.nio.file.Path;
 import java.util.UUID;
 
 /**
- * Addresses as Aeron takes them: always numbers, so that a driver never waits for a name server.
+ * Resolves and formats addresses for Aeron. They are always numeric, so that a driver never waits
+ * for DNS.
  */
 final class Addresses {
   private Addresses() {}
 
-  /** The same for processes that share memory. */
+  /** Returns an id that is equal for processes that can share memory. */
   static String hostId() {
     try {
       String boot = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-      // Not by InetAddress: that fails where no name server knows the name.
+      // InetAddress would fail if the host name does not resolve.
       return boot + "/" + Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).getFirst();
     } catch (IOException e) {
       return UUID.randomUUID().toString();
@@ -47,7 +48,7 @@ final class Addresses {
     return a instanceof Inet6Address ? "[" + a.getHostAddress() + "]" : a.getHostAddress();
   }
 
-  /** An unused port of this host's address by which that one is reached. */
+  /** Returns an unused port on the local address that routes to the given peer. */
   static String freePortTowards(InetSocketAddress other) {
     try (DatagramSocket s = new DatagramSocket()) {
       s.connect(other);

@@ -8,16 +8,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
 /**
- * A request that an OSD has taken in, until it is answered. It may be begun until its deadline, and
- * unless it was dropped before: whoever is first decides. Thread-safe.
+ * A request that an OSD has admitted and not yet answered. It can start until its deadline unless
+ * it is dropped; the first of start and drop wins. Thread-safe.
  */
 final class Admitted implements Responder {
-  /** Takes the one answer, on any thread. */
+  /** Receives the single reply, on any thread. */
   interface Asker {
     /**
-     * The bytes are copied before it returns.
+     * Sends a success. The bytes are copied before the call returns.
      *
-     * @param end see {@link Transfer}, as for the rank
+     * @param end see {@link Transfer}, which also describes the sequence number
      */
     void ok(Admitted request, MemorySegment bytes, long incarnation, long end, long rank);
 
@@ -30,7 +30,7 @@ final class Admitted implements Responder {
   }
 
   private enum State {
-    /** For the rest of its bytes, or for the disk. */
+    /** Waiting for the rest of the payload, or for the disk. */
     WAITS,
     BEGUN,
     OVER
@@ -63,7 +63,9 @@ final class Admitted implements Responder {
     return request;
   }
 
-  /** Not to be touched any more when it does not wait. */
+  /**
+   * Returns the payload, which must not be filled any further once the request has stopped waiting.
+   */
   MemorySegment payload() {
     return payload.segment();
   }
@@ -87,7 +89,10 @@ final class Admitted implements Responder {
     return rules.keep(Rules.Rule.DEADLINE) && clock.getAsLong() - beginBy > 0;
   }
 
-  /** Answers it unless it was begun in time; whether it is late. */
+  /**
+   * Fails the request if it has not started by its deadline. Returns whether the deadline has
+   * passed.
+   */
   boolean dropIfLate() {
     boolean late = isLate();
     if (late) {
@@ -96,7 +101,7 @@ final class Admitted implements Responder {
     return late;
   }
 
-  /** It will not be begun any more, if it was not before. */
+  /** Fails the request unless it has already started. */
   void drop(String why) {
     if (state.compareAndSet(State.WAITS, State.OVER)) {
       payload.close();
@@ -148,7 +153,7 @@ final class Admitted implements Responder {
     }
   }
 
-  /** A second answer would give credit back that belongs to another request. */
+  /** Returns true only for the first reply. A second one would release another request's credit. */
   private boolean isFirst() {
     boolean first = state.getAndSet(State.OVER) != State.OVER;
     if (first) {

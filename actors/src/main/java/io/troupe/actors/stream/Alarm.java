@@ -13,20 +13,24 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Where one thread sleeps, and others look whether it does, and wake it. */
+/**
+ * A signal on which one thread sleeps. Other threads can check whether it is asleep, and wake it.
+ */
 interface Alarm {
-  /** What the sleeper has said last, or else who woke it. */
+  /** Returns the state last set by the sleeper or by a waker. */
   int state();
 
   void say(int state);
 
-  /** To be called by the sleeper: returns when it is woken, at once where that has happened. */
+  /** Sleeps until a wake-up or the timeout. Returns at once if a wake-up is pending. */
   void sleep(int state, long nanos);
 
-  /** Has the sleeper awake, which finds {@code awake} said. */
+  /**
+   * Wakes the sleeper. An implementation that sleeps on the state first sets it to {@code awake}.
+   */
   void ring(int awake);
 
-  /** For threads of the same process. */
+  /** A signal between threads of one process. */
   final class Near implements Alarm {
     private volatile int state;
     private volatile @Nullable Thread sleeper;
@@ -45,7 +49,7 @@ interface Alarm {
     public void sleep(int asLongAs, long nanos) {
       if (sleeper == null) {
         sleeper = Thread.currentThread();
-        return; // who rang before that has woken nobody
+        return; // an earlier wake-up had no thread to unpark
       }
       LockSupport.parkNanos(nanos);
     }
@@ -56,25 +60,25 @@ interface Alarm {
     }
   }
 
-  /** For those of all processes that have the same file. */
+  /** A signal between processes that map the same file. */
   final class Shared implements Alarm {
     private static final VarHandle WORD = ValueLayout.JAVA_INT.varHandle();
 
-    /** Unmapped by the collector: somebody may ring as long as it is reached. */
+    /** Unmapped by the garbage collector, since a waker may use it while it is reachable. */
     private final MemorySegment word;
 
     private Shared(MemorySegment word) {
       this.word = word;
     }
 
-    /** Makes the file. */
+    /** Creates and maps the file. */
     static Shared create(Path file) throws IOException {
-      // Written first: where there is no room, memory of a file that is mapped is an Error.
+      // Write first: on a full file system, touching an unallocated mapped page throws an Error.
       Files.write(file, new byte[Integer.BYTES], StandardOpenOption.CREATE_NEW);
       return map(file);
     }
 
-    /** That of somebody else; empty where there is none for this process. */
+    /** Maps another process's signal; empty if it is not available to this process. */
     static Optional<Shared> find(Path file) {
       if (!Futex.isThere()) {
         return Optional.empty();
@@ -113,7 +117,7 @@ interface Alarm {
       Futex.sleep(word, state, nanos);
     }
 
-    /** Said first: who is about to sleep does not any more. */
+    /** Sets the state first, so that a thread that is about to sleep returns at once. */
     @Override
     public void ring(int awake) {
       say(awake);

@@ -13,43 +13,43 @@ import java.util.function.IntPredicate;
 import org.agrona.DirectBuffer;
 
 /**
- * Puts fragments together, straight into where the payload belongs: no copy in between. A session's
- * fragments come in order and without a gap as long as its other end is sound; where they do not,
- * length and checksum tell. One thread.
+ * Reassembles fragments directly into the payload's destination, without an intermediate copy. A
+ * correct peer sends a session's fragments in order and without gaps; the length and checksum
+ * reveal any violation. Not thread-safe.
  */
 final class Assembly implements FragmentHandler {
   /** Decides where payloads go. */
   interface Target {
-    /** Where to put what follows that header; empty: it is passed over. */
+    /** Returns the receiver of the payload after this header; empty to skip the payload. */
     Optional<Slot> begin(Frame frame, int session);
 
-    /** What came is no frame: whoever sent it waits for an answer that nobody can give. */
+    /** Reports data that is not a valid frame. Its sender waits for a reply that cannot be sent. */
     default void broken(int session, String why) {}
 
-    /** The same of what TLS does not take, which that has logged. */
+    /** Reports data that the TLS layer has rejected and already logged. */
     default void refused(int session, String why) {
       broken(session, why);
     }
   }
 
-  /** One message on its way in. One of the last three is called, once. */
+  /** Receives one incoming message. One of the last three methods is called, once. */
   interface Slot {
-    /** Of the payload's length. */
+    /** Returns the destination, which has the payload's length. */
     MemorySegment memory();
 
     /**
-     * Whether the memory is still to be written to: who waits for it may have given up in between.
-     * If not, it is not touched any more, and nothing more is called.
+     * Whether the destination may still be written, since the request may have been abandoned.
+     * After false, the memory is not touched and no further method is called.
      */
     boolean isWanted();
 
-    /** The message is there and its payload verified. */
+    /** Reports that the message is complete and its payload verified. */
     void complete();
 
-    /** It is not what its header says, or will never be whole. */
+    /** Reports that the message does not match its header, or will never be complete. */
     void damaged(String why);
 
-    /** The {@link #memory} cannot be written to: another attempt would not help. */
+    /** Reports that the {@link #memory} is not writable, so a retry would not help. */
     default void unusable(String why) {
       damaged(why);
     }
@@ -60,7 +60,7 @@ final class Assembly implements FragmentHandler {
     final Slot slot;
     final MemorySegment into;
 
-    /** A view that asks on each access whether the memory is still its owner's. */
+    /** A view that checks on each access that the memory is still valid. */
     final ByteBuffer view;
 
     int filled;
@@ -88,7 +88,7 @@ final class Assembly implements FragmentHandler {
     take(buffer, offset, length, header.sessionId(), begins, ends);
   }
 
-  /** A part of a message, whichever way it has come. */
+  /** Handles a fragment from any transport. */
   void take(
       DirectBuffer buffer, int offset, int length, int session, boolean begins, boolean ends) {
     Partial p = partials.remove(session);
@@ -104,14 +104,14 @@ final class Assembly implements FragmentHandler {
       p = begun.get();
       at += Frame.BYTES;
     } else if (p == null) {
-      traffic++; // nobody wants it, and what comes behind it waits for a poller that is awake
+      traffic++; // skipped, but the poller must stay awake for the messages behind it
       return;
     }
     if (isWork(p.frame)) {
       traffic++;
     }
     if (!p.slot.isWanted()) {
-      // Its memory is the caller's again, whatever the rest of the message says.
+      // The caller owns the memory again, so the rest of the message is ignored.
       return;
     }
     int n = offset + length - at;
@@ -129,12 +129,12 @@ final class Assembly implements FragmentHandler {
     }
   }
 
-  /** Something came that is not whole enough to be taken yet, and more follows at once. */
+  /** Counts incomplete input as traffic, since more will follow at once. */
   void sawPart() {
     traffic++;
   }
 
-  /** Nothing more of that session can be read. */
+  /** Reports that no further data of the session can be read. */
   void refused(int session, String why) {
     target.refused(session, why);
   }
@@ -150,7 +150,7 @@ final class Assembly implements FragmentHandler {
     return target.begin(frame, session).map(slot -> new Partial(frame, slot));
   }
 
-  /** What asks whether the other end is there must not keep the threads of both awake. */
+  /** Whether a frame counts as traffic. Pings must not keep the pollers awake. */
   private static boolean isWork(Frame frame) {
     return switch (frame.kind()) {
       case PING, PONG -> false;
@@ -178,8 +178,8 @@ final class Assembly implements FragmentHandler {
   }
 
   /**
-   * Callers may close their memory or have it for one thread alone: that is asked with each copy,
-   * and harms their own request only.
+   * Copies a fragment. If the caller has closed the memory or confined it to a thread, only its own
+   * request fails.
    */
   private static boolean copy(DirectBuffer from, int at, Partial p, int n) {
     try {
@@ -196,7 +196,7 @@ final class Assembly implements FragmentHandler {
     }
   }
 
-  /** Gives up messages of sessions that have ended: their rest will never come. */
+  /** Fails the partial messages of sessions that have ended. */
   void retain(IntPredicate isAlive) {
     for (Iterator<Map.Entry<Integer, Partial>> i = partials.entrySet().iterator(); i.hasNext(); ) {
       Map.Entry<Integer, Partial> e = i.next();
@@ -207,7 +207,7 @@ final class Assembly implements FragmentHandler {
     }
   }
 
-  /** Fragments of other messages than pings since this was asked for last. */
+  /** Returns and resets the number of received fragments, excluding pings. */
   long takeTraffic() {
     long n = traffic;
     traffic = 0;

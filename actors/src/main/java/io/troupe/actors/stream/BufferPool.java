@@ -8,9 +8,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Native memory for payloads, never more than its limit. It is taken from the system in slabs of 1
- * MiB, out of which buffers are cut by pages: none is larger than what it holds by more than a
- * page. Thread-safe.
+ * A bounded pool of native memory for payloads. It allocates slabs of 1 MiB and divides them by
+ * pages, so a buffer wastes less than a page. Thread-safe.
  */
 public final class BufferPool {
   private static final int PAGE = 4096;
@@ -21,7 +20,7 @@ public final class BufferPool {
 
   /** A set bit is a page that is used. */
   private record Slab(MemorySegment memory, BitSet used) {
-    /** The first page of so many that are free; or -1. */
+    /** Returns the start of the first run of {@code pages} free pages, or -1. */
     int find(int pages) {
       int from = used.nextClearBit(0);
       while (from + pages <= PAGES) {
@@ -37,18 +36,17 @@ public final class BufferPool {
 
   private final int maxSlabs;
 
-  /** Those that are used most stand in front. */
+  /** The most heavily used slabs come first. */
   private final List<Slab> slabs = new ArrayList<>();
 
-  /** One that has nothing yet. */
   public BufferPool(long limitBytes) {
     this.maxSlabs = (int) Math.max(1, limitBytes / Frame.MAX_PAYLOAD);
   }
 
   /**
-   * A buffer of 0 bytes to {@link Frame#MAX_PAYLOAD}.
+   * Allocates a buffer of 0 to {@link Frame#MAX_PAYLOAD} bytes.
    *
-   * @return empty: others have all that there is
+   * @return empty if the pool is exhausted
    */
   public Optional<StreamBuffer> take(int bytes) {
     if (bytes == 0) {
@@ -83,7 +81,7 @@ public final class BufferPool {
     }
   }
 
-  /** Lets go of what a burst has left behind. */
+  /** Releases the surplus free slabs after a burst. */
   public void trim() {
     synchronized (slabs) {
       for (int i = slabs.size() - 1; i >= 0 && slabs.size() > KEPT; i--) {
@@ -94,7 +92,7 @@ public final class BufferPool {
     }
   }
 
-  /** How many buffers of the largest size there is room for. */
+  /** Returns how many buffers of the maximum size can still be allocated. */
   int freeSlabs() {
     synchronized (slabs) {
       int free = maxSlabs - slabs.size();
@@ -105,7 +103,7 @@ public final class BufferPool {
     }
   }
 
-  /** What it has of the system. */
+  /** Returns the size of all allocated slabs. */
   long sizeBytes() {
     synchronized (slabs) {
       return (long) slabs.size() * Frame.MAX_PAYLOAD;

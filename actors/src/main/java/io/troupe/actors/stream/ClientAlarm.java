@@ -10,9 +10,8 @@ import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 
 /**
- * The file by which a client's poller sleeps, so that OSDs of other processes can wake it. It lies
- * in a directory such as drivers have: what a process leaves behind that was killed is cleared away
- * with theirs.
+ * The file on which a client's poller sleeps, so that OSDs in other processes can wake it. Its
+ * directory is named like a driver's, so the same cleanup removes it after the process is killed.
  */
 final class ClientAlarm implements AutoCloseable {
   private final Path directory;
@@ -23,7 +22,7 @@ final class ClientAlarm implements AutoCloseable {
     this.lock = lock;
   }
 
-  /** Has a poller sleep by a file from now on; empty where that cannot be. */
+  /** Switches the poller to a file-based signal; empty if that is not possible. */
   static Optional<ClientAlarm> of(PollerIdle poller, Path base) {
     if (!Futex.isThere()) {
       return Optional.empty();

@@ -1,9 +1,9 @@
 package io.troupe.actors.stream;
 
 /**
- * How far another host's clock is at least. What it shows was sent before it was heard, and so it
- * is further by then: a time that is told it by this bound comes there no later than here. Clocks
- * are taken to differ in speed by less than a thousandth.
+ * A lower bound on another host's clock. A timestamp is sent before it is received, so the remote
+ * clock is at least that far. A deadline converted with this bound therefore expires there no later
+ * than here. Clock rates are assumed to differ by less than 0.1 %.
  */
 public final class ClockBound {
   private static final int DRIFT = 1_000;
@@ -12,25 +12,25 @@ public final class ClockBound {
   private long heardNanos;
   private boolean known;
 
-  /** The same in an answer to what was asked at that time. */
+  /** Records the timestamp in the reply to a request that was sent at the given local time. */
   public void answered(long shown, long asked, long now) {
-    // It cannot have been further than when it was asked. If it was, it has stood still since, with
-    // its host, and what was heard before says nothing any more.
+    // The reply gives an upper bound on the offset. If the known offset exceeds it, the remote
+    // clock has stalled with its host, and earlier samples are invalid.
     known &= ahead - (shown - asked) <= 0;
     heard(shown, now);
   }
 
-  /** Its clock showed that much when it spoke. */
+  /** Records a timestamp of the remote clock. */
   public void heard(long shown, long now) {
     long sample = shown - now;
-    // The quickest message tells most; an old one may be wrong by the drift since.
+    // The fastest message gives the tightest bound; an old bound is reduced by the possible drift.
     long aged = ahead - (now - heardNanos) / DRIFT;
     ahead = known && aged - sample > 0 ? aged : sample;
     heardNanos = now;
     known = true;
   }
 
-  /** What its clock shows, at the latest, when this host's shows that. */
+  /** Converts a local time to a time that the remote clock reaches no later. */
   public long there(long here) {
     return here + ahead;
   }

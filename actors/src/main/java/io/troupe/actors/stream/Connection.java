@@ -14,19 +14,20 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's connection to one OSD: makes the streams for a {@link Conversation}, which takes
- * requests from the beginning. Except {@link #submit}, all is for the client's one polling thread.
+ * A client's connection to one OSD. It sets up the Aeron streams for a {@link Conversation}, which
+ * queues requests meanwhile. Except for {@link #submit}, only the client's polling thread may use
+ * it.
  */
 final class Connection implements OsdLink {
   private static final int FRAGMENTS_AT_ONCE = 64;
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long ALIVE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** For so long after a failure to connect requests fail at once. */
+  /** How long requests fail immediately after a failed connection attempt. */
   private static final long REFUSAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private enum Phase {
-    /** The way to the OSD is being looked for. */
+    /** The route to the OSD is being resolved. */
     ROUTING,
     /** The drivers set up the streams. */
     REGISTERING,
@@ -46,10 +47,10 @@ final class Connection implements OsdLink {
   private Phase phase = Phase.ROUTING;
   private @Nullable Route route;
 
-  /** Whose replies wake the poller. */
+  /** Whether the server's replies wake the poller. */
   private volatile boolean serverWakes;
 
-  /** And which does so from another process. */
+  /** Whether the server does so from another process. */
   private boolean serverIsFar;
 
   private volatile long refusesUntil = System.nanoTime();
@@ -59,7 +60,7 @@ final class Connection implements OsdLink {
   private @Nullable ExclusivePublication publication;
   private @Nullable FrameSink requests;
 
-  /** Which {@link #requests} is, where the stream is encrypted. */
+  /** The same object as {@link #requests} if the stream is encrypted. */
   private @Nullable Tunnel tunnel;
 
   private Wakeups.@Nullable Bell bell;
@@ -67,9 +68,9 @@ final class Connection implements OsdLink {
   private long seenAliveNanos = tickedNanos;
 
   /**
-   * Begins to connect.
+   * Starts connecting.
    *
-   * @param client of which the OSD serves the connection with the highest number only
+   * @param client the client's id; the OSD serves only its connection with the highest number
    */
   Connection(
       long client,
@@ -174,15 +175,15 @@ final class Connection implements OsdLink {
     bell = server;
     Aeron aeron = r.client().aeron();
     Wakeups.listen(repliesKey(r), poller::wake);
-    // An OSD that can be woken wakes its clients; to be there before it hears of this one. For
-    // those of other hosts this process's driver does so.
+    // An OSD that can be woken also wakes its clients, so publish the signal before the OSD learns
+    // of this client. For a remote OSD, this process's driver does the waking.
     serverIsFar = r.sameHost() && server.isFar();
     serverWakes =
         server.isHeard()
             && (!serverIsFar
                 || r.alarm().filter(a -> Wakeups.publish(repliesKey(r), a)).isPresent());
     subscriptionId = aeron.asyncAddSubscription(r.subscription(replyStream), replyStream);
-    // Of its own: nobody else's unfinished message can stand in its way, nor fill its window.
+    // Exclusive, so that another client's unfinished message cannot block it or fill its window.
     publicationId =
         aeron.asyncAddExclusivePublication(
             r.publication(subscriptionId), ObjectStreamServer.REQUEST_STREAM);
@@ -238,7 +239,7 @@ final class Connection implements OsdLink {
     if (in.poll(through == null ? assembly : through, FRAGMENTS_AT_ONCE) > 0) {
       conversation.heard(now);
       if (route != null && !route.sameHost()) {
-        // The OSD waits to hear that there is room again.
+        // The OSD is waiting for a flow control update.
         Wakeups.wake(route.listener());
       }
     }
@@ -254,7 +255,9 @@ final class Connection implements OsdLink {
     return assembly.takeTraffic();
   }
 
-  /** A driver that was killed leaves its files behind, in which one could go on to write. */
+  /**
+   * Checks that the OSD's driver is alive. A killed driver leaves files that still accept writes.
+   */
   private void lookAfterDriver(long now) {
     if (route != null && route.sameHost() && now - seenAliveNanos > ALIVE_NANOS) {
       seenAliveNanos = now;
@@ -333,7 +336,7 @@ final class Connection implements OsdLink {
         r.client().aeron().asyncRemoveSubscription(subscriptionId);
       }
     } catch (AeronException e) {
-      // The driver is gone, and with it what was to be given back.
+      // The driver is gone, and its resources with it.
     }
     if (r != null) {
       Wakeups.forget(repliesKey(r));

@@ -9,29 +9,31 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client and one OSD say to each other over one connection: the greeting, then requests and
- * replies. Times come in, frames go to a {@link FrameSink}. Except {@link #submit} and {@link
- * #end}, all is for the client's one polling thread.
+ * The client's state machine for one connection to an OSD: the handshake, then requests and
+ * replies. The caller supplies the time, and frames go to a {@link FrameSink}. Except for {@link
+ * #submit} and {@link #end}, only the client's polling thread may use it.
  */
 final class Conversation implements Assembly.Target {
-  /** The first hellos may come before the OSD's driver has made the way there. */
+  /**
+   * HELLO is repeated, since the first ones may precede the setup of the OSD's end of the stream.
+   */
   static final long HELLO_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private enum Phase {
     /** There is no stream yet. */
     SILENT,
-    /** Says hello until that is answered. */
+    /** HELLO is repeated until the OSD replies. */
     GREETING,
     OPEN
   }
 
   /**
-   * Who speaks with whom.
+   * Identifies a connection.
    *
-   * @param client of which the OSD serves the newest connection only
-   * @param number grows from one of its connections to the next
-   * @param replyStream where it listens
-   * @param address of the OSD, for people
+   * @param client the client's id; the OSD serves only its newest connection
+   * @param number increases with each connection of the client
+   * @param replyStream the stream id on which the client receives
+   * @param address the OSD's address, for messages
    */
   record Identity(long client, long number, long connection, int replyStream, String address) {}
 
@@ -41,12 +43,12 @@ final class Conversation implements Assembly.Target {
   private final RequestWindow window;
   private final long begunNanos;
 
-  /** Why it has ended; null until then. */
+  /** Why the connection has ended; null until then. */
   private volatile @Nullable String end;
 
   private volatile Phase phase = Phase.SILENT;
 
-  /** While it is open, only the window sends through it. */
+  /** While the connection is open, only the window sends through this sink. */
   private @Nullable FrameSink out;
 
   private MemorySegment greeting = MemorySegment.NULL;
@@ -102,9 +104,9 @@ final class Conversation implements Assembly.Target {
   }
 
   /**
-   * There are streams in both directions.
+   * Starts the handshake, once streams exist in both directions.
    *
-   * @param says what {@link Frame#greeting} gives
+   * @param says the result of {@link Frame#greeting}
    */
   void begin(FrameSink to, MemorySegment says, long now) {
     out = to;
@@ -113,13 +115,13 @@ final class Conversation implements Assembly.Target {
     phase = Phase.GREETING;
   }
 
-  /** Says hello, or sends what waits. */
+  /** Sends a HELLO, or the queued requests. */
   void speak(long now) {
     if (phase == Phase.OPEN) {
       window.pump(now);
     } else if (phase == Phase.GREETING && out != null && now - greetedNanos >= HELLO_NANOS) {
       greetedNanos = now;
-      // Not there yet, or no room: said again.
+      // If the stream is not connected yet or is full, the next HELLO retries.
       FrameSink.Sent unused =
           out.trySend(
               Frame.hello(
@@ -128,12 +130,12 @@ final class Conversation implements Assembly.Target {
     }
   }
 
-  /** Something came of the OSD. */
+  /** Records that data has arrived from the OSD. */
   void heard(long now) {
     heardNanos = now;
   }
 
-  /** Fails what waited too long, and ends where nothing is to be expected any more. */
+  /** Fails expired requests, sends pings, and ends a dead or idle connection. */
   void tick(long now) {
     for (Pending p : window.expire(now)) {
       p.fail(
@@ -181,7 +183,7 @@ final class Conversation implements Assembly.Target {
     }
   }
 
-  /** Tells all who wait, and the OSD; nothing is written to anybody's memory any more. */
+  /** Fails all pending requests and notifies the OSD. No caller's memory is written afterwards. */
   void close(String why) {
     lose(why);
     String text = end();
@@ -192,7 +194,7 @@ final class Conversation implements Assembly.Target {
     }
   }
 
-  // ---- what comes in
+  // ---- incoming frames
 
   @Override
   public Optional<Assembly.Slot> begin(Frame frame, int session) {
@@ -220,7 +222,7 @@ final class Conversation implements Assembly.Target {
     lose("it sent " + why);
   }
 
-  /** The OSD may have another window for its clients each time that it says so. */
+  /** Applies the window of a WELCOME or PONG; each may change it. */
   private void granted(Frame frame) {
     if (out != null && phase != Phase.SILENT) {
       phase = Phase.OPEN;
@@ -231,7 +233,7 @@ final class Conversation implements Assembly.Target {
   private Optional<Assembly.Slot> reply(Frame frame) {
     Optional<Pending> asked = window.find(frame.correlation());
     if (asked.isEmpty()) {
-      // Nobody waits for it any more, but it makes room.
+      // The request was abandoned, but its reply frees window space.
       var unused = window.finish(frame.correlation(), clock.getAsLong());
       return Optional.empty();
     }
@@ -289,7 +291,7 @@ final class Conversation implements Assembly.Target {
       }
     }
 
-    /** As if there had been none: it is asked for again. */
+    /** Treats a damaged reply as a lost one, so that the caller retries. */
     @Override
     public void damaged(String why) {
       failed(Errno.ETIMEDOUT, "is damaged: " + why);

@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 import org.agrona.IoUtil;
 
 /**
- * Directories of media drivers. Each is locked by its process for as long as that lives: unlike a
- * process number this can be asked from within other containers, and a process that stands still
- * keeps its lock.
+ * Manages the directories of media drivers. A process holds a file lock on its directory while it
+ * lives. Unlike a pid, the lock can be checked from other containers, and a paused process keeps
+ * it.
  */
 final class DriverDirectories {
   private static final String PREFIX = "troupe-aeron-";
@@ -33,12 +33,12 @@ final class DriverDirectories {
 
   private static final Pattern NAME = Pattern.compile(PREFIX + "([0-9]{1,18})-.*");
 
-  /** Drivers of earlier versions have no lock, nor have those that are just starting. */
+  /** Grace period for a directory without a lock, from an older release or a starting driver. */
   private static final long UNLOCKED_MILLIS = 60_000;
 
   /**
-   * How names of this process begin, whichever class loader chose them. It must not even look at
-   * their locks: whichever of its descriptors of that file is closed, the lock is gone.
+   * The name prefix of this process's directories, the same in all class loaders. The process must
+   * not open their lock files, because closing any descriptor of a file releases its lock.
    */
   private static final String OWN =
       PREFIX
@@ -49,12 +49,11 @@ final class DriverDirectories {
 
   private DriverDirectories() {}
 
-  /** A name that nobody has. */
   static Path choose(Path base) {
     return base.resolve(OWN + UUID.randomUUID());
   }
 
-  /** Says that the driver lives; closing it, or the end of this process, that it does not. */
+  /** Marks the driver as alive until the returned channel is closed or the process exits. */
   static FileChannel lock(Path directory) {
     Path unlocked = directory.resolve(LOCK + ".new");
     try {
@@ -62,7 +61,7 @@ final class DriverDirectories {
           FileChannel.open(unlocked, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
       try {
         var unused = c.lock();
-        // Others find it locked, or not at all.
+        // The rename ensures that other processes never see the file unlocked.
         Files.move(unlocked, directory.resolve(LOCK), StandardCopyOption.ATOMIC_MOVE);
         return c;
       } catch (IOException e) {
@@ -74,10 +73,10 @@ final class DriverDirectories {
     }
   }
 
-  /** Whether the process of that driver lives, as far as can be told without waiting for it. */
+  /** Whether the driver's process is alive, as far as can be determined without waiting. */
   static boolean isAlive(Path directory) {
     if (name(directory).startsWith(OWN)) {
-      // A driver that is closed takes its directory with it.
+      // Closing a driver deletes its directory.
       return Files.isDirectory(directory);
     }
     Path lock = directory.resolve(LOCK);
@@ -89,13 +88,13 @@ final class DriverDirectories {
     } catch (OverlappingFileLockException e) {
       return true;
     } catch (IOException e) {
-      // Of somebody else, or gone in between.
+      // The file belongs to another user, or was just deleted.
       return Files.isDirectory(directory);
     }
   }
 
   /**
-   * A process that stands still does not serve, and yet lives: it is dead if nothing speaks for it.
+   * Checks a directory without a lock. A paused process is still alive, so any sign of life counts.
    */
   private static boolean mayLive(Path directory) {
     Matcher m = NAME.matcher(name(directory));
@@ -116,8 +115,8 @@ final class DriverDirectories {
   }
 
   /**
-   * Whether the driver has said anything. For one that ended before that Aeron would wait a minute,
-   * and then not know.
+   * Whether the driver has initialized its CnC file. If it died before that, Aeron would wait a
+   * minute without a result.
    */
   private static boolean hasBegun(Path directory) throws IOException {
     Path file = directory.resolve(CncFileDescriptor.CNC_FILE);
@@ -130,8 +129,8 @@ final class DriverDirectories {
   }
 
   /**
-   * Shared memory shows no key: another user may have made a directory in the place of an OSD's
-   * that has stopped.
+   * Checks the owner, because shared memory is not authenticated: another user may have recreated
+   * the directory of a stopped OSD.
    */
   static boolean isOfThisUser(Path directory) {
     try {
@@ -142,7 +141,10 @@ final class DriverDirectories {
     }
   }
 
-  /** What goes through it is not encrypted. Somebody may have one below it open already. */
+  /**
+   * Locks other users out, since shared memory is not encrypted. Includes subdirectories, which
+   * another process may already have open.
+   */
   static void keepToThisUser(Path directory) {
     try (Stream<Path> all = Files.walk(directory, 1)) {
       for (Path d : all.filter(Files::isDirectory).toList()) {
@@ -154,8 +156,8 @@ final class DriverDirectories {
   }
 
   /**
-   * Removes what this user's processes that have ended left behind. That of another may have links
-   * to anywhere.
+   * Removes the directories of this user's dead processes. Those of other users are skipped, since
+   * they may contain links to anywhere.
    */
   static void clearDead(Path base) {
     try (DirectoryStream<Path> found = Files.newDirectoryStream(base, PREFIX + "*")) {

@@ -16,31 +16,31 @@ import org.agrona.IoUtil;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts media drivers as object streams need them. */
+/** Starts Aeron media drivers that are configured for object streams. */
 final class Drivers {
   private static final Logger LOG = LoggerFactory.getLogger(Drivers.class);
 
   /** A message is at most an eighth of a term: 1 MiB and a header do not fit into 8 MiB. */
   private static final int TERM_BYTES = 16 << 20;
 
-  /** Few fragments a message; the largest there is. */
+  /** Aeron's maximum, which minimizes the fragments per message. */
   private static final int IPC_MTU = 65_504;
 
   /** The largest receive buffer of a socket: the largest window, which is half a term. */
   private static final int BUFFER = TERM_BYTES / 2;
 
-  /** Every system allows it. */
+  /** A buffer size that every system allows. */
   private static final int LEAST_BUFFER = 128 << 10;
 
-  /** Three terms and what describes them. */
+  /** Three term buffers and their metadata. */
   private static final long STREAM_BYTES = 3L * TERM_BYTES + 4096;
 
   private static final long SHORTEST_SLEEP = TimeUnit.MICROSECONDS.toNanos(50);
 
   /**
-   * Within a host a driver is on the data path by its flow control only, and lets half a term pass
-   * each time that it looks; while it has something to do it stays awake. Between hosts its
-   * heartbeats are due every 100 ms.
+   * Within a host, the driver affects the data path only through flow control, and each duty cycle
+   * admits half a term. It stays awake while it has work. Between hosts its heartbeats are due
+   * every 100 ms.
    */
   private static final long LONGEST_SLEEP = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -54,7 +54,7 @@ final class Drivers {
     private final DriverIdle idle;
     private final DriverLoop loop;
 
-    /** Connections of other hosts that it serves. */
+    /** The number of connections with other hosts. */
     final AtomicInteger remotePeers;
 
     private Driver(
@@ -78,7 +78,7 @@ final class Drivers {
       return driver.aeronDirectoryName();
     }
 
-    /** Throws {@link IllegalStateException} where further streams have no room. */
+    /** Throws {@link IllegalStateException} if shared memory has no space for further streams. */
     void checkRoom(int streams) {
       memory.check(streams);
     }
@@ -106,10 +106,12 @@ final class Drivers {
 
   private Drivers() {}
 
-  /** Of a socket that receives: what the system allows, and packets of a burst find room in. */
+  /**
+   * Returns the socket receive buffer size: large enough for a burst, within the system's limit.
+   */
   private static int bufferBytes() {
     try {
-      // By lines: the system gives such a file only to who reads all of it at once.
+      // Read by lines, because a sysctl file must be consumed in a single read.
       List<String> lines = Files.readAllLines(Path.of("/proc/sys/net/core/rmem_max"));
       long most = Long.parseLong(lines.getFirst());
       return Math.clamp(most, LEAST_BUFFER, BUFFER);
@@ -137,7 +139,7 @@ final class Drivers {
         CloseHelper.quietCloseAll(loop, driver);
         throw e;
       }
-    } catch (RuntimeException | Error e) { // an Error where there is no room for its files
+    } catch (RuntimeException | Error e) { // a full file system causes an Error
       idle.close();
       IoUtil.delete(directory.toFile(), true);
       throw e;
@@ -159,8 +161,8 @@ final class Drivers {
         .receiveChannelEndpointSupplier(
             (channel, dispatcher, status, context) ->
                 new BatchReceiveEndpoint(channel, dispatcher, status, context, loop))
-        // Its thread would look for work a thousand times a second, more than all else that an idle
-        // node does; addresses are numbers, so that nothing here waits for a name.
+        // The executor would poll a thousand times a second, more than all other work of an idle
+        // node. It is not needed, because numeric addresses require no DNS lookup.
         .asyncExecutorEnabled(false)
         .ipcTermBufferLength(TERM_BYTES)
         .publicationTermBufferLength(TERM_BYTES)

@@ -31,46 +31,44 @@ import org.agrona.MutableDirectBuffer;
  *  112 payload
  * </pre>
  *
- * What is said of an append is 0 where there is none; a REPLY to one has the end of the file in the
- * place of the writer, and a REPLY to a READ the file's truncate epoch, or 0 by an OSD of an
- * earlier version. EREMCHG is EBUSY with its own number in that place: clients of an earlier
- * version know that alone, and ask again.
+ * The append fields are 0 if there is no append, and some frames reuse them. In the writer field, a
+ * REPLY to an append has the end of the file. A REPLY to a READ has the file's truncate epoch
+ * there, or 0 from an older OSD. EREMCHG is sent as EBUSY with its own number in that field, so
+ * older clients see EBUSY and retry.
  *
- * <p>Behind that place, at 96, a REPLY has the rank of what was written (i64, 0 where the OSD takes
- * no rewrites). A REWRITE is a WRITE of what was acknowledged before: it has the order in the place
- * of the writer, all bits inverted where it was an append, and at 96 the rank when it was applied,
- * see {@link ObjectRequest.Rewrite}. It is sent only to who answers with ranks.
+ * <p>At offset 96, a REPLY has the write's sequence number (i64; 0 if the OSD does not support
+ * write replay). A REWRITE replays an acknowledged WRITE. It has the original sequence number in
+ * the writer field, with all bits inverted for an append, and the latest one at 96; see {@link
+ * ObjectRequest.Rewrite}. It is sent only to OSDs that reply with sequence numbers.
  *
- * <p>A READ of who can be referred to another OSD has what its {@link Referral} is about in the
- * place of the writer, and the rest of it at 96. OSDs of an earlier version do not look there, and
- * answer with the bytes. Others may answer EREMOTE, with a {@link Reference} as the detail.
+ * <p>A READ from a client that accepts redirects has the argument of its {@link Referral} in the
+ * writer field, and the rest at 96. Older OSDs ignore both and return the data. Newer ones may
+ * reply EREMOTE, with a {@link Reference} as the detail.
  *
- * <p>A WRITE of zeros that are to be a hole has 1 in the place of the writer. Who does not look
- * there writes the zeros that it carries. So does who gets them as a REWRITE, which has no room to
- * say so.
+ * <p>A WRITE that punches a hole has 1 in the writer field. An OSD that ignores the field writes
+ * the zeros in the payload. So does a REWRITE, which has no space for the flag.
  *
- * <p>A WRITE that asks for a sync has 2 in the place of the writer, and its REPLY has 1 there if
- * the data is on stable storage. An OSD of release 0.2 ignores the request and replies with 0. Such
- * a WRITE may have the modification time of the file at 96, in nanoseconds.
+ * <p>A WRITE that asks for a sync has 2 in the writer field, and its REPLY has 1 there if the data
+ * is on stable storage. An OSD of release 0.2 ignores the request and replies with 0. Such a WRITE
+ * may have the modification time of the file at 96, in nanoseconds.
  *
- * <p>A SHOW is a WRITE whose bytes are a capability. Guests alone send one, of which no cluster
- * with an OSD of an earlier version has any.
+ * <p>A SHOW is a WRITE whose payload is a capability. Only untrusted clients send it, and they do
+ * not exist in clusters with older OSDs.
  *
- * <p>A BATCH and its BATCH_REPLY carry an {@link ObjectBatch}. Their {@code length} is the room
+ * <p>A BATCH and its BATCH_REPLY carry an {@link ObjectBatch}. Their {@code length} is the space
  * that they take in the window, and bounds both payloads. A BATCH that fails as a whole gets a
  * REPLY.
  *
- * <p>HELLO carries the reply stream's id in {@code length}, the client in {@code correlation}, as
- * payload the channel of the reply stream and, in a second line, the OSD that it is meant for, see
- * {@link #greeting}; WELCOME and PONG the window's bytes in {@code length} and its requests in
- * {@code offset}; PING its client's clock in {@code correlation}, which PONG gives back; a failed
- * REPLY its detail as payload.
+ * <p>HELLO has the reply stream's id in {@code length} and the client id in {@code correlation}.
+ * Its payload is the reply channel and, on a second line, the intended OSD; see {@link #greeting}.
+ * WELCOME and PONG have the window's bytes in {@code length} and its requests in {@code offset}.
+ * PING has the client's clock in {@code correlation}, which PONG echoes. A failed REPLY has the
+ * error detail as payload.
  *
- * @param stamp of a HELLO a number that grows with its client's connections; of a WELCOME or PONG
- *     the OSD's clock; of a READ or WRITE until when the OSD may begin it, by that clock; of a
- *     REPLY the incarnation of the replica
- * @param end see {@link Transfer}; of a REWRITE the order, of a READ a referral's, as above
- * @param rank see {@link Transfer}; of a REWRITE that of the last time, of a READ as above
+ * @param stamp in a HELLO, the client's connection number; in a WELCOME or PONG, the OSD's clock;
+ *     in a READ or WRITE, the start deadline by that clock; in a REPLY, the replica's incarnation
+ * @param end see {@link Transfer}; in a request, the writer field as described above
+ * @param rank see {@link Transfer}; in a request, the field at 96 as described above
  */
 record Frame(
     Kind kind,
@@ -92,16 +90,16 @@ record Frame(
   static final int BYTES = 112;
   static final byte VERSION = 3;
 
-  /** No payload is longer: the largest object, or a text. */
+  /** The maximum payload size, which is that of the largest object. */
   static final int MAX_PAYLOAD = 1 << 20;
 
-  /** Nor a text. */
+  /** The maximum size of a text payload. */
   static final int MAX_TEXT = 4096;
 
-  /** Nor what a hello says. */
+  /** The maximum size of a HELLO payload. */
   static final int MAX_GREETING = 1024;
 
-  /** Streams of replies have this number or a larger one. */
+  /** The lowest stream id for replies. */
   static final int FIRST_REPLY_STREAM = 10_000;
 
   private static final int MAX_WINDOW_BYTES = 1 << 30;
@@ -115,7 +113,7 @@ record Frame(
   private static final FileId NONE = new FileId(new VolumeId(new UUID(0, 0)), 0);
   private static final Kind[] KINDS = Kind.values();
 
-  /** Of no append. */
+  /** Creates a header without append fields. */
   Frame(
       Kind kind,
       int errno,
@@ -149,7 +147,7 @@ record Frame(
         0);
   }
 
-  /** Without a stamp. */
+  /** Creates a header without append fields or a stamp. */
   Frame(
       Kind kind,
       int errno,
@@ -179,7 +177,7 @@ record Frame(
         0);
   }
 
-  /** What a message is; the place in this list is its number. */
+  /** The frame type. The wire format uses the ordinal. */
   enum Kind {
     HELLO,
     WELCOME,
@@ -204,7 +202,7 @@ record Frame(
     return new Frame(Kind.PING, 0, clientsClock, connection, NONE, 0, 0, 0, 0, 0, 0, 0, 0);
   }
 
-  /** A WELCOME or PONG: what the OSD grants, and its time. */
+  /** Creates a WELCOME or PONG with the granted window and the OSD's time. */
   static Frame grant(Kind kind, Frame asked, int windowBytes, int windowRequests, long clock) {
     return new Frame(
         kind,
@@ -222,7 +220,7 @@ record Frame(
         clock);
   }
 
-  /** What a hello says: where replies go, and which start of which OSD is meant. */
+  /** Returns the HELLO payload: the reply channel and the intended OSD incarnation. */
   static MemorySegment greeting(String channel, String osd) {
     return text(channel + "\n" + osd);
   }
@@ -284,7 +282,7 @@ record Frame(
     return reply(request, errno, 0, 0, 0, payload);
   }
 
-  /** Of success. */
+  /** Creates a successful reply. */
   static Frame reply(Frame request, long incarnation, long end, long rank, MemorySegment payload) {
     return reply(request, 0, incarnation, end, rank, payload);
   }
@@ -316,7 +314,7 @@ record Frame(
         : reply(request, errno.code(), detail);
   }
 
-  /** Of a REPLY that says so. */
+  /** Returns the error of a failed REPLY. */
   Errno failure() {
     return Errno.ofCode(
         errno() == Errno.EBUSY.code() && end == Errno.EREMCHG.code()
@@ -362,12 +360,12 @@ record Frame(
         : ObjectRequest.Kind.WRITE;
   }
 
-  /** Of a REPLY; 0 for success. */
+  /** Returns the error number of a REPLY; 0 for success. */
   int errno() {
     return errnoOrSet;
   }
 
-  /** Text as a payload, cut to what a frame may carry. */
+  /** Encodes text as a payload, truncated to the maximum size. */
   static MemorySegment text(String s) {
     byte[] all = s.getBytes(StandardCharsets.UTF_8);
     return MemorySegment.ofArray(all.length <= MAX_TEXT ? all : Arrays.copyOf(all, MAX_TEXT));
@@ -441,12 +439,13 @@ record Frame(
                 1 << in.getShort(at + 2, LE)));
   }
 
-  /** Puts the checksum of a header into it. */
   static void seal(MutableDirectBuffer header) {
     header.putInt(CHECKED, headerChecksum(header, 0), LE);
   }
 
-  /** A bit that flips in an offset would put verified bytes into a wrong place. */
+  /**
+   * Computes the header's CRC. Without it, a flipped bit in an offset would misplace valid data.
+   */
   private static int headerChecksum(DirectBuffer in, int at) {
     CRC32C crc = new CRC32C();
     int begin = in.wrapAdjustment() + at;
@@ -460,7 +459,8 @@ record Frame(
   }
 
   /**
-   * With its payload, of a frame that begins there; as much as there is, where that is no header.
+   * Returns the length of the frame at the buffer's start, including its payload, or {@code
+   * available} if the header is incomplete.
    */
   static int length(DirectBuffer in, int available) {
     return available < BYTES ? available : BYTES + Math.clamp(in.getInt(72, LE), 0, MAX_PAYLOAD);
@@ -469,7 +469,7 @@ record Frame(
   /**
    * Reads a header.
    *
-   * @throws IllegalArgumentException naming the flaw of what is no frame of this version
+   * @throws IllegalArgumentException with the reason, if it is not a valid frame of this version
    */
   static Frame decode(DirectBuffer in, int at, int available) {
     if (available < BYTES) {
@@ -597,7 +597,7 @@ record Frame(
     }
   }
 
-  /** Throws {@link IllegalArgumentException} for what is no range of an object. */
+  /** Throws {@link IllegalArgumentException} unless the range is valid within an object. */
   static void checkRange(long object, int offset, int length) {
     if (length < 1
         || length > MAX_PAYLOAD

@@ -2,14 +2,14 @@ package io.troupe.actors.stream;
 
 import java.lang.foreign.MemorySegment;
 
-/** Takes frames towards the other end, without ever waiting for it. */
+/** Sends frames to the peer without blocking. */
 interface FrameSink {
-  /** What became of a frame. */
+  /** The outcome of an attempt to send. */
   enum Sent {
     DONE,
-    /** There is no room now: to be tried again. */
+    /** Back pressure: retry later. */
     FULL,
-    /** The other end is not there, or not yet. */
+    /** The peer is not connected yet, or no longer. */
     GONE
   }
 
@@ -17,9 +17,9 @@ interface FrameSink {
   Sent trySend(Frame frame, MemorySegment payload);
 
   /**
-   * Sends a request; its bytes are copied if and only if it was sent.
+   * Sends a request. Its payload is copied if and only if it was sent.
    *
-   * @param beginBy until when the OSD may begin it, by its own clock
+   * @param beginBy the deadline for starting the request, by the OSD's clock
    */
   default Sent trySend(long connection, long correlation, long beginBy, Pending p) {
     return trySend(

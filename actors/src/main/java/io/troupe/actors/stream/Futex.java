@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sleep by a word of memory that several processes may have in common.
+ * Waits and wakes on a word of memory that several processes can share.
  *
  * @see <a href="https://man7.org/linux/man-pages/man2/futex.2.html">futex(2)</a>
  */
@@ -23,7 +23,7 @@ final class Futex {
   private static final int WAIT = 0;
   private static final int WAKE = 1;
 
-  /** Its number among the system calls; libc has no function for it. */
+  /** The system call number, since libc has no wrapper. */
   private static final Optional<Long> NUMBER =
       !System.getProperty("os.name", "").equals("Linux")
           ? Optional.empty()
@@ -35,7 +35,10 @@ final class Futex {
 
   private static final long FUTEX = NUMBER.orElse(0L);
 
-  /** Programs that use the client may run without native access: no reason to warn, or to fail. */
+  /**
+   * Null without native access. Programs that use the client may lack it, and must get no warning
+   * or error.
+   */
   private static final @Nullable MethodHandle CALL =
       Futex.class.getModule().isNativeAccessEnabled() && NUMBER.isPresent() ? handle() : null;
 
@@ -54,7 +57,9 @@ final class Futex {
     return CALL != null;
   }
 
-  /** Returns at once where the word is another, and at the latest after that time. */
+  /**
+   * Sleeps until a wake-up or the timeout. Returns at once if the word is not the expected value.
+   */
   static void sleep(MemorySegment word, int expected, long nanos) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment limit = arena.allocate(2 * JAVA_LONG.byteSize());
@@ -68,7 +73,7 @@ final class Futex {
     call(word, WAKE, 1, MemorySegment.NULL);
   }
 
-  /** Whatever is wrong, the sleeper looks again and the waker has done what it can. */
+  /** Ignores the result: the sleeper rechecks anyway, and the waker can do nothing more. */
   private static void call(MemorySegment word, int operation, int value, MemorySegment limit) {
     try {
       long unused =

@@ -13,16 +13,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to an OSD of the same process: no stream, but the server's handler, called by the thread
- * that asks. A message and its answer by way of two pollers are two threads to wake and two copies
- * and checksums of the bytes, each. What holds for a stream holds here: the window that the server
- * grants, the queue behind it, the deadline of each request.
+ * A link to an OSD in the same process. The requesting thread calls the server's handler directly.
+ * Through the two pollers, a request and its reply would each cost two wake-ups, copies and
+ * checksums. The window, the queue and the deadlines apply as on a stream.
  *
- * <p>The server gets a copy of what is to be written, since it may still have that when the request
- * has failed for its deadline; what is read is copied where its request is still under way.
+ * <p>The server gets a copy of written data, since it may still hold the data after the request has
+ * timed out. Read data is copied only if the request is still in flight.
  *
- * <p>What this OSD alone has ends with this process, and its client with it: nobody is to keep that
- * to write it again. Content of a set may have another master by then.
+ * <p>An unreplicated OSD fails together with a client in its process, so the client need not keep
+ * those writes for replay. Writes to a replica set are kept, because its master may change.
  */
 final class InProcess implements OsdLink, FrameSink {
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -32,13 +31,13 @@ final class InProcess implements OsdLink, FrameSink {
   private final StreamSettings granted;
   private final RequestWindow window;
 
-  /** Beside those of connections, which are drawn likewise. */
+  /** A random id, from the same space as connection ids. */
   private final long id = ThreadLocalRandom.current().nextLong();
 
-  /** What the server has in its hands. */
+  /** Requests that the server has not answered yet. */
   private final Set<Admitted> taken = ConcurrentHashMap.newKeySet();
 
-  /** Why it has ended; null until then. */
+  /** Why the link has ended; null until then. */
   private volatile @Nullable String end;
 
   private long tickedNanos = System.nanoTime();
@@ -84,7 +83,7 @@ final class InProcess implements OsdLink, FrameSink {
     return hasEnded();
   }
 
-  /** Only requests come here. */
+  /** Control frames are not used on this link. */
   @Override
   public Sent trySend(Frame frame, MemorySegment payload) {
     return Sent.GONE;
@@ -100,7 +99,7 @@ final class InProcess implements OsdLink, FrameSink {
     Optional<StreamBuffer> room =
         reception.memory().take(id, (int) p.payload().byteSize(), System.nanoTime());
     if (room.isEmpty()) {
-      // As by a stream: it is asked again in a moment.
+      // As on a stream, the caller retries shortly.
       window
           .finish(correlation, System.nanoTime())
           .ifPresent(
@@ -124,7 +123,7 @@ final class InProcess implements OsdLink, FrameSink {
     return Sent.DONE;
   }
 
-  /** Who waits for one answer. */
+  /** Completes one pending request. */
   private final class Asker implements Admitted.Asker {
     private final long correlation;
 
@@ -132,7 +131,10 @@ final class InProcess implements OsdLink, FrameSink {
       this.correlation = correlation;
     }
 
-    /** Out of the window first: who failed it for its deadline may use the memory again. */
+    /**
+     * Removes the request from the window before the copy, since a timed-out caller may reuse its
+     * memory.
+     */
     private Optional<Pending> take(Admitted request) {
       taken.remove(request);
       return window.finish(correlation, System.nanoTime());
@@ -154,7 +156,7 @@ final class InProcess implements OsdLink, FrameSink {
                 try {
                   p.destination(read.byteSize()).copyFrom(read);
                 } catch (RuntimeException e) {
-                  // Its caller has closed the memory, or has it for one thread alone.
+                  // The caller has closed the memory, or confined it to one thread.
                   result =
                       Result.failed(
                           Errno.EIO, "the memory for it cannot be used: " + e.getMessage());
@@ -193,7 +195,7 @@ final class InProcess implements OsdLink, FrameSink {
     return 0;
   }
 
-  /** Its answers come to those who wait; deadlines have time. */
+  /** Replies bypass the poller, and deadline checks are not urgent. */
   @Override
   public PollerIdle.Outlook outlook() {
     return PollerIdle.Outlook.NOTHING;

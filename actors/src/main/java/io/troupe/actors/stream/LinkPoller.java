@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread of a client that polls its links. Whatever goes wrong with a link ends that link:
- * others go on, and the next request to its OSD makes another one.
+ * The client's single thread that polls its links. A failure closes only the affected link, and the
+ * next request to that OSD opens a new one.
  *
  * <p>The media driver's thread polls in its place when data has arrived. For the links, "the
  * polling thread" is the thread that holds the lock.
@@ -37,11 +37,11 @@ final class LinkPoller implements AutoCloseable {
   private PollerIdle.Outlook outlook = PollerIdle.Outlook.NOTHING;
 
   /**
-   * Does nothing before {@link #start}.
+   * Creates a poller, which does nothing before {@link #start}.
    *
-   * @param closed what those are told who wait when it is closed
-   * @param blocking for what may wait for a driver
-   * @param sweep to be done once a second
+   * @param closed the error message for requests that are pending at the close
+   * @param blocking runs tasks that may wait for a driver
+   * @param sweep runs once a second
    */
   LinkPoller(String closed, Executor blocking, Runnable sweep) {
     this.closed = closed;
@@ -58,12 +58,12 @@ final class LinkPoller implements AutoCloseable {
     return running.get();
   }
 
-  /** Wakes the thread. */
+  /** Returns the idle strategy, through which the thread can be woken. */
   PollerIdle idle() {
     return idle;
   }
 
-  /** False: it is closed, and so is the link now. */
+  /** Adds a link. If the poller is closed, closes the link and returns false. */
   boolean add(OsdLink link) {
     synchronized (links) {
       if (running.get()) {
@@ -163,7 +163,7 @@ final class LinkPoller implements AutoCloseable {
       }
       return work;
     } catch (RuntimeException | InternalError e) {
-      // An InternalError is what the JVM makes of a page of shared memory without room for it.
+      // The JVM throws InternalError if a shared memory page cannot be allocated.
       LOG.error("event=connection-failed", e);
       end(link, e.toString());
       return 1;
@@ -173,7 +173,7 @@ final class LinkPoller implements AutoCloseable {
     }
   }
 
-  /** Closed twice, it would give back twice what it shares with others. */
+  /** Closes a link at most once, so that shared resources are not released twice. */
   private void end(OsdLink link, String why) {
     if (links.remove(link)) {
       link.close(why, blocking);

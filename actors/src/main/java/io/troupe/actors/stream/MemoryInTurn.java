@@ -6,24 +6,26 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Who gets what is free of a pool that does not suffice for all. Clients that are refused ask again
- * after a pause; those that have just been served ask at once, and would always find it first. So
- * those who were refused come before others, in the order in which that happened. Thread-safe.
+ * Shares an exhausted buffer pool fairly. Refused clients retry after a pause, while clients that
+ * were just served send at once and would always win. Refused clients therefore get priority, in
+ * the order of their refusal. Thread-safe.
  */
 final class MemoryInTurn {
-  /** Whoever does not ask again for so long, which is longer than any pause, has lost its turn. */
+  /**
+   * A client loses its priority if it does not retry within this time, which exceeds any backoff.
+   */
   private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final BufferPool pool;
 
-  /** When each asked last, in the order in which they were first refused. */
+  /** The time of each refused client's last attempt, ordered by first refusal. */
   private final Map<Long, Long> refused = new LinkedHashMap<>();
 
   MemoryInTurn(BufferPool pool) {
     this.pool = pool;
   }
 
-  /** Empty: there is none, or it is for others. */
+  /** Allocates a buffer; empty if no memory is free or other clients have priority. */
   synchronized Optional<StreamBuffer> take(long client, int bytes, long now) {
     Optional<StreamBuffer> taken =
         bytes == 0 || isItsTurn(client, now) ? pool.take(bytes) : Optional.empty();

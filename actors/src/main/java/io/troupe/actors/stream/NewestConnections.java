@@ -4,9 +4,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** The highest number that an OSD has seen of each client's connections lately. One thread. */
+/**
+ * Tracks the highest connection number that an OSD has recently seen from each client. Not
+ * thread-safe.
+ */
 final class NewestConnections {
-  /** For much longer than a driver repeats what was lost. */
+  /** Much longer than a driver retransmits lost packets. */
   private static final long REMEMBER_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private static final int MAX_REMEMBERED = 1 << 16;
@@ -26,7 +29,7 @@ final class NewestConnections {
     return newest != null && newest.number - connection.number() > 0;
   }
 
-  /** It is the newest one of its client, and is there now. */
+  /** Records that this is the client's newest connection, and that it is active now. */
   void saw(Peer.Identity connection, long now) {
     byClient.put(connection.client(), new Seen(connection.number(), now));
   }

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  *   request | bytes of the whole request i32 | members i32 |
  *     each: | is a write u8 | inode i64 | length i32 | truncate epoch i32 | view i32 | written bytes |
  *   reply, in the order of the request
- *     each: | served u8 | incarnation i64 | rank i64 | truncate epoch i32 | read bytes, if served |
+ *     each: | served u8 | incarnation i64 | sequence i64 | truncate epoch i32 | read bytes, if served |
  * </pre>
  *
  * <p>The OSD either serves a member or declines it. A reply carries no error codes: the client
@@ -36,7 +36,7 @@ public final class ObjectBatch {
 
   private static final int HEAD_BYTES = 8;
 
-  /** Of a member, and also of its outcome. */
+  /** The header size of a member, in both request and reply. */
   private static final int ENTRY_BYTES = 21;
 
   /**
@@ -51,9 +51,9 @@ public final class ObjectBatch {
   }
 
   /**
-   * What the OSD replies for a member that it has served.
+   * The OSD's reply for a member that it has served.
    *
-   * @param bytes what was read; empty for a write
+   * @param bytes the data read; empty for a write
    */
   public record Served(long incarnation, long rank, int truncateEpoch, MemorySegment bytes) {}
 
@@ -98,7 +98,9 @@ public final class ObjectBatch {
     return Collections.unmodifiableList(members);
   }
 
-  /** The request that carries the batch. Its length has room for the request and for the reply. */
+  /**
+   * Returns the request that carries the batch. Its length is the larger of the two payload sizes.
+   */
   public ObjectRequest request() {
     FileId root = new FileId(members.getFirst().request().file().volume(), FileId.ROOT_INODE);
     return new ObjectRequest(

@@ -1,9 +1,9 @@
 package io.troupe.actors.stream;
 
 /**
- * A place in a file as one number, which an OSD can compare without knowing how large the file's
- * objects are: the object's number in the upper 43 bits, the offset in it in the lower 21. An
- * object's end and the next one's begin are the same place, and have two numbers.
+ * Encodes a file position as one number that an OSD can compare without knowing the object size:
+ * the object number in the upper 43 bits, and the offset in the lower 21. The end of an object and
+ * the start of the next are the same position with two encodings.
  */
 public final class ObjectPosition {
   private static final int OFFSET_BITS = 21;
@@ -19,12 +19,14 @@ public final class ObjectPosition {
     return position >>> OFFSET_BITS;
   }
 
-  /** In the file, in bytes. */
+  /** Converts a position to a byte offset in the file. */
   public static long offset(long position, int objectSizeBytes) {
     return object(position) * objectSizeBytes + (position & OFFSET_MASK);
   }
 
-  /** Of that offset in the file; at the end of an object it is the begin of the next one. */
+  /**
+   * Converts a file offset to a position. An object boundary becomes the start of the next object.
+   */
   public static long ofOffset(long offset, int objectSizeBytes) {
     return of(offset / objectSizeBytes, (int) (offset % objectSizeBytes));
   }

@@ -7,18 +7,18 @@ import java.util.Optional;
 /**
  * A read or write of a range within one object.
  *
- * @param offsetInObject with {@code lengthBytes} within the object's size
+ * @param offsetInObject the range must lie within the object size
  * @param lengthBytes 1..1 MiB
- * @param truncateEpoch of the file as the client knows it; a write of an older one than the
- *     replica's is refused with EAGAIN, for what it meant to extend has been cut
- * @param viewVersion of the xloc set that led the client to this OSD
- * @param append present for a part of a write that belongs behind the end of the file
- * @param set of OSDs whose content is meant; 0 for that of the OSD alone
- * @param rewrite present for a write that was acknowledged before, and may be lost since
- * @param referral present for a read of a set's content by who can fetch it from any member
+ * @param truncateEpoch the file's epoch as the client knows it. A write with an older epoch than
+ *     the replica's fails with EAGAIN, because the data that it extends was truncated
+ * @param viewVersion the version of the xloc set that led the client to this OSD
+ * @param append present for a part of an append
+ * @param set the addressed replica set; 0 for the OSD's unreplicated data
+ * @param rewrite present for the replay of an acknowledged write that may have been lost
+ * @param referral present for a read from a set by a client that accepts redirects
  * @param syncs asks the OSD to sync a plain write before it replies; see {@link Transfer#isSynced}
- * @param mtime of the file; the OSD commits it with the end of a write that syncs, see {@link
- *     io.troupe.actors.replica.SyncedEnd}
+ * @param mtime the file's modification time; the OSD commits it with the end of a write that syncs,
+ *     see {@link io.troupe.actors.replica.SyncedEnd}
  */
 public record ObjectRequest(
     Kind kind,
@@ -34,17 +34,18 @@ public record ObjectRequest(
     Optional<Referral> referral,
     boolean syncs,
     Optional<FileTime> mtime) {
-  /** From this view on a write is a copy that another OSD sends. */
+  /** A view version of at least this value marks a write as a copy from another OSD. */
   public static final int COPIES = 1 << 30;
 
-  /** What is asked for. */
+  /** The requested operation. */
   public enum Kind {
     READ,
     WRITE,
-    /** A write of zeros that need take no space. */
+    /** Punches a hole: a write of zeros that need not be allocated. */
     PUNCH,
     /**
-     * Its bytes are a {@link io.troupe.actors.access.Capability}, for what a guest asks behind it.
+     * Presents a {@link io.troupe.actors.access.Capability} for an untrusted client's later
+     * requests.
      */
     SHOW,
     /** Many small reads and writes, see {@link ObjectBatch}. */
@@ -52,30 +53,30 @@ public record ObjectRequest(
   }
 
   /**
-   * A part of a write behind the end of a file to which others may append, too. The range that is
-   * asked for lies where its client believes the end to be. It is written only if the OSD knows of
-   * nothing there; the answer tells the {@link ObjectPosition} at which it belongs, see {@link
-   * Tail}. The first part goes first, and the others when that is written.
+   * A part of an append to a file that may have concurrent appenders. The requested range is at the
+   * end of the file as the client knows it, and the OSD writes it only if that range is free. The
+   * reply has the assigned {@link ObjectPosition}, see {@link Tail}. The other parts are sent after
+   * the first has been written.
    *
-   * @param writer who appends, one write after the other
-   * @param number of the write, the same for all its parts and attempts
-   * @param before bytes of the write before this part
-   * @param lengthBytes of the whole write
-   * @param objectSizeBytes of the file, a power of two
+   * @param writer identifies the appender, which has one append in flight at a time
+   * @param number identifies the append across its parts and retries
+   * @param before the bytes of the append that precede this part
+   * @param lengthBytes the length of the whole append
+   * @param objectSizeBytes the file's object size, a power of two
    */
   public record Append(long writer, int number, int before, int lengthBytes, int objectSizeBytes) {}
 
   /**
-   * What was written once, by the {@link Transfer#rank ranks} that the OSD gave it: it is written
-   * again only where that was lost, and nothing newer stands.
+   * Identifies a replayed write by the {@link Transfer#rank sequence numbers} that the OSD
+   * assigned. The OSD applies it only to ranges in which it was lost and no newer data exists.
    *
-   * @param applied when it was written the last time
-   * @param order when it was written the first time: what has a higher one is newer; not negative
-   * @param appended its place was chosen by the OSD
+   * @param applied the sequence number of its latest application
+   * @param order the original sequence number; writes with a higher one are newer. Not negative
+   * @param appended whether the OSD chose its offset
    */
   public record Rewrite(long applied, long order, boolean appended) {}
 
-  /** Without a sync. */
+  /** Creates a request without a sync. */
   public ObjectRequest(
       Kind kind,
       FileId file,
@@ -104,7 +105,7 @@ public record ObjectRequest(
         Optional.empty());
   }
 
-  /** The same write with a sync, and perhaps with the file's modification time. */
+  /** Returns this write with a sync, and optionally the file's modification time. */
   public ObjectRequest withSync(Optional<FileTime> time) {
     return new ObjectRequest(
         kind,
@@ -122,7 +123,7 @@ public record ObjectRequest(
         time);
   }
 
-  /** Without a referral. */
+  /** Creates a request that cannot be redirected. */
   public ObjectRequest(
       Kind kind,
       FileId file,
@@ -172,7 +173,7 @@ public record ObjectRequest(
         Optional.empty());
   }
 
-  /** The same range once more. */
+  /** Returns a replay of this write. */
   public ObjectRequest again(Rewrite as) {
     return new ObjectRequest(
         kind,
@@ -187,7 +188,7 @@ public record ObjectRequest(
         Optional.of(as));
   }
 
-  /** Of the content of one OSD. */
+  /** Creates a request for unreplicated data. */
   public ObjectRequest(
       Kind kind,
       FileId file,
@@ -200,7 +201,7 @@ public record ObjectRequest(
     this(kind, file, object, offsetInObject, lengthBytes, truncateEpoch, viewVersion, append, 0);
   }
 
-  /** The same of the content of a set. */
+  /** Returns a copy addressed to a replica set. */
   public ObjectRequest of(int ofSet) {
     return new ObjectRequest(
         kind,
@@ -218,7 +219,6 @@ public record ObjectRequest(
         mtime);
   }
 
-  /** The same by who can be referred to another OSD, or cannot. */
   public ObjectRequest with(Optional<Referral> by) {
     return new ObjectRequest(
         kind,

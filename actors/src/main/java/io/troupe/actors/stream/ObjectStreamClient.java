@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's end of the object streams: a connection per OSD, made on first use and made anew when
- * it was lost, all served by one thread. Thread-safe.
+ * A client's end of the object streams. It has one connection per OSD, opened on first use and
+ * reopened after a failure. One thread polls all of them. Thread-safe.
  */
 public final class ObjectStreamClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ObjectStreamClient.class);
@@ -48,7 +48,7 @@ public final class ObjectStreamClient implements AutoCloseable {
   private final UnreachableOsds unreachable = new UnreachableOsds();
   private Drivers.@Nullable Driver ownDriver;
 
-  /** Made with the first connection to another process, if that can be. */
+  /** Created with the first connection to another process, if possible. */
   private Optional<ClientAlarm> alarm = Optional.empty();
 
   private boolean alarmTried;
@@ -58,7 +58,7 @@ public final class ObjectStreamClient implements AutoCloseable {
     this.direct = direct;
   }
 
-  /** By streams to all OSDs. */
+  /** Starts a client that reaches all OSDs through streams. */
   public static ObjectStreamClient start(StreamSettings settings) {
     return start(settings, false);
   }
@@ -78,39 +78,37 @@ public final class ObjectStreamClient implements AutoCloseable {
   }
 
   /**
-   * Reads or writes a range of an object, by the request's kind.
+   * Reads or writes a range of an object, depending on the request's kind.
    *
-   * @param memory of the request's length, for any thread to use. What is written is not to be
-   *     changed before the stage completes; what is read is written to until then, never after
-   * @param patience for so long the request may wait for its turn, and then for the OSD
-   * @return failures are values, ETIMEDOUT where nobody answered: then it may be asked again, since
-   *     an OSD does not begin any more what came by an earlier connection, or after that time
+   * @param memory has the request's length and is accessible from any thread. A write's data must
+   *     not change until the stage completes; a read's destination is never written after that
+   * @param patience limits the time in the queue and, separately, the wait for the OSD
+   * @return failures are values. ETIMEDOUT means no reply, and is safe to retry: an OSD never
+   *     starts a request from an earlier connection or after its deadline
    */
   public CompletionStage<Result<Transfer>> transfer(
       StreamEndpoint osd, ObjectRequest request, MemorySegment memory, Duration patience) {
     return request(osd, new Pending(request, memory, patience));
   }
 
-  /** With the patience that an OSD is granted for its answers. */
+  /** Transfers with the configured request timeout. */
   public CompletionStage<Result<Transfer>> transfer(
       StreamEndpoint osd, ObjectRequest request, MemorySegment memory) {
     return transfer(osd, request, memory, settings.requestTimeout());
   }
 
   /**
-   * Whether there is a connection by which the OSD answers pings, whatever its disk does. Where
-   * there is none one is made, for who asks again.
+   * Whether the OSD answers pings on an open connection, regardless of its disk. If there is no
+   * connection, this starts one for later calls.
    */
   public boolean hears(StreamEndpoint osd) {
     return poller.isRunning() && link(osd).isOpen();
   }
 
-  /** Whether the OSD is on this host. */
   public boolean isNear(StreamEndpoint osd) {
     return osd.hostId().equals(hostId);
   }
 
-  /** Tells this client from others. */
   public int number() {
     return Long.hashCode(id);
   }
@@ -133,7 +131,7 @@ public final class ObjectStreamClient implements AutoCloseable {
     return pending.done();
   }
 
-  /** Links that take room. */
+  /** Returns the number of links that hold resources. */
   int connections() {
     return poller.size();
   }
@@ -168,14 +166,14 @@ public final class ObjectStreamClient implements AutoCloseable {
 
   private Route route(StreamEndpoint osd) {
     Path directory = Path.of(osd.driverDirectory());
-    // Shared memory tells nobody whose key it is.
+    // Shared memory does not authenticate the client's key.
     if (osd.hostId().equals(hostId)
         && Files.isDirectory(directory)
         && Files.isExecutable(directory) // only the OSD's user and root can enter it
         && settings.security().grant().filter(Grant::isLimited).isEmpty()
         && (settings.security().mode() == Mode.NONE || DriverDirectories.isOfThisUser(directory))) {
       if (!DriverDirectories.isAlive(directory)) {
-        // Found at once, while Aeron would wait for it for ten seconds.
+        // Fail at once; Aeron would wait ten seconds for the driver.
         throw new IllegalStateException("its process has ended");
       }
       if (Route.isOpen(osd)) {

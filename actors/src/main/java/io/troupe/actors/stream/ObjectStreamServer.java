@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An OSD's end of the object streams: an embedded media driver, and a thread that takes requests in
- * for the {@link Reception}. The driver's thread takes in the requests of other hosts itself; for
- * the reception, "the polling thread" is the thread that holds the lock.
+ * An OSD's end of the object streams: an embedded media driver, and a thread that receives requests
+ * for the {@link Reception}. The driver's thread receives the requests of other hosts itself, so
+ * "the polling thread" is whichever thread holds the lock.
  */
 public final class ObjectStreamServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ObjectStreamServer.class);
@@ -36,17 +36,17 @@ public final class ObjectStreamServer implements AutoCloseable {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long STOP_MILLIS = 5_000;
 
-  /** Carries a request out. */
+  /** Executes requests. */
   public interface Handler {
     /**
-     * Called on the thread that takes requests in: must not block.
+     * Handles a request on the receiving thread; must not block.
      *
-     * @param payload verified bytes of a write, empty for a read; valid until the answer
+     * @param payload the verified data of a write, empty for a read; valid until the reply
      */
     void onRequest(ObjectRequest request, MemorySegment payload, Responder responder);
   }
 
-  /** What is had of the driver; it ends where this process stood still for too long. */
+  /** The Aeron client and its streams. Aeron closes them if this process pauses for too long. */
   private record Streams(
       SharedAeron client, Subscription ipc, Subscription udp, ExclusivePublication prototype)
       implements AutoCloseable {
@@ -75,7 +75,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
   }
 
-  /** Those of this process that serve, by driver: whoever is here as well needs no stream. */
+  /** The running servers of this process by driver directory. Local clients call them directly. */
   private static final Map<String, ObjectStreamServer> HERE = new ConcurrentHashMap<>();
 
   private final StreamSettings settings;
@@ -93,13 +93,13 @@ public final class ObjectStreamServer implements AutoCloseable {
   private final Runnable takeRequestsIn = this::takeRequestsIn;
   private final Thread poller;
 
-  /** Peers of earlier versions, that cannot wake this one. */
+  /** The number of peers of older releases, which cannot wake this server. */
   private final AtomicInteger others = new AtomicInteger();
 
-  /** Peers of other processes that can. */
+  /** The number of peers in other processes that can wake this server. */
   private final AtomicInteger neighbours = new AtomicInteger();
 
-  /** Of the polling thread, once that runs. */
+  /** Owned by the polling thread once it runs. */
   private Streams streams;
 
   private long sweptNanos = System.nanoTime();
@@ -138,7 +138,8 @@ public final class ObjectStreamServer implements AutoCloseable {
       try {
         idle.sleepBy(Alarm.Shared.create(wakeup.file()));
       } catch (IOException e) {
-        LOG.warn("event=no-alarm reason=\"{}\"", e.toString()); // clients' messages wait for a park
+        // requests wait until the poller's sleep ends
+        LOG.warn("event=no-alarm reason=\"{}\"", e.toString());
       }
     }
     Wakeups.listen(wakeup, idle::wake);
@@ -147,7 +148,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   /**
    * Starts the media driver and listens.
    *
-   * @param host address that clients of other hosts reach it by
+   * @param host the address at which remote clients reach the server
    */
   public static ObjectStreamServer start(StreamSettings settings, String host, Handler handler) {
     PollerIdle idle = new PollerIdle();
@@ -174,7 +175,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     return driver.sendCalls();
   }
 
-  /** The server that listens there, if that is one of this process and still serves. */
+  /** Returns the server at the endpoint, if it is running in this process. */
   static Optional<ObjectStreamServer> ofThisProcess(StreamEndpoint endpoint) {
     // The response port is not compared, because an older DIR drops it.
     return Optional.ofNullable(HERE.get(endpoint.driverDirectory()))
@@ -193,12 +194,12 @@ public final class ObjectStreamServer implements AutoCloseable {
     return running.get();
   }
 
-  /** Of whom requests of this process are taken in without a stream. */
+  /** Returns the protocol state machine, to which in-process links submit requests directly. */
   Reception reception() {
     return reception;
   }
 
-  /** What Aeron does by itself when this process stood still for ten seconds. */
+  /** Closes the Aeron client, as Aeron does after this process has paused for ten seconds. */
   void endAeronClient() {
     streams.client.aeron().close();
   }
@@ -226,8 +227,8 @@ public final class ObjectStreamServer implements AutoCloseable {
         }
         idle.idle(work, next);
       } catch (RuntimeException e) {
-        // Whatever one client or the driver brought about: an OSD that nobody polls is deaf, and
-        // yet online. An Error ends the process, as it does everywhere.
+        // Keep polling after any failure of a client or the driver. Otherwise the OSD would stay
+        // online without serving. An Error ends the process, as it does everywhere.
         LOG.error("event=poll-failed", e);
         LockSupport.parkNanos(RETRY_NANOS);
       }
@@ -261,7 +262,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   private void takeRequestsIn() {
     streams.ipc.poll(fromHost, FRAGMENTS_AT_ONCE);
     if (streams.udp.poll(tunnels, FRAGMENTS_AT_ONCE) > 0) {
-      // Their senders wait to hear that there is room again.
+      // The senders are waiting for a flow control update.
       Wakeups.wake(Wakeups.Key.ofDriver(driver.directory()));
     }
   }
@@ -284,7 +285,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     return fromHost.takeTraffic() + fromNetwork.takeTraffic() + opened;
   }
 
-  /** Aeron ends a client that it has not heard of for ten seconds; the driver lives. */
+  /** Reconnects to the driver, which closes a client after ten seconds of silence. */
   private void reopen() {
     LOG.warn("event=streams-ended cause=the process stood still; they are opened anew");
     reception.close();
@@ -302,11 +303,11 @@ public final class ObjectStreamServer implements AutoCloseable {
     if (others.get() > 0) {
       return PollerIdle.Outlook.OPEN;
     }
-    // The first hello of who cannot wake this waits for a long park.
+    // The first HELLO of a client that cannot wake this thread waits for a long park.
     return neighbours.get() > 0 ? PollerIdle.Outlook.WOKEN : PollerIdle.Outlook.NOTHING;
   }
 
-  /** Streams to clients, over this server's driver. */
+  /** Creates the reply streams to clients on this server's driver. */
   private final class AeronWays implements Tunnels.Ways {
     @Override
     public String source(Peer.Origin origin) {
@@ -367,7 +368,7 @@ public final class ObjectStreamServer implements AutoCloseable {
                 others.addAndGet(-other);
                 neighbours.addAndGet(-neighbour);
                 if (client.isFar()) {
-                  Wakeups.forget(listener); // a client that was killed has not
+                  Wakeups.forget(listener); // a killed client has not removed its entry
                 }
               }));
     }

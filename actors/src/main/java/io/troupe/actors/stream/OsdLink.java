@@ -3,39 +3,37 @@ package io.troupe.actors.stream;
 import java.util.concurrent.Executor;
 
 /**
- * A client's way to one OSD. Except {@link #submit}, {@link #hasEnded}, {@link #isOpen} and {@link
- * #isReplaceable}, all is for the client's one polling thread.
+ * A client's link to one OSD. Except for {@link #submit}, {@link #hasEnded}, {@link #isOpen} and
+ * {@link #isReplaceable}, only the client's polling thread may use it.
  */
 interface OsdLink {
   /**
-   * Takes a request in from any thread; sends it now or later, or answers it with a failure.
+   * Sends, queues or fails a request. Thread-safe.
    *
-   * @return false: it was not taken, since this link was given up for not being used; another one
-   *     is to be made
+   * @return false if the link was closed for being idle; the caller must submit to a new link
    */
   boolean submit(Pending pending);
 
-  /** One round of the duty cycle; the work done. */
+  /** Runs one duty cycle, and returns the amount of work done. */
   long poll(long now);
 
-  /** What the poller has to expect of it. */
+  /** Returns how soon the link must be polled again. */
   PollerIdle.Outlook outlook();
 
   boolean hasEnded();
 
-  /** The OSD speaks by it; from any thread. */
+  /** Whether the link is connected to the OSD. Thread-safe. */
   boolean isOpen();
 
-  /** Why it has ended. */
   String end();
 
-  /** It has ended and another attempt may be made. */
+  /** Whether the link has ended and a new connection may be attempted. */
   boolean isReplaceable(long now);
 
   /**
-   * Tells all who wait; nothing is written to their memory any more.
+   * Fails all pending requests. Their memory is not written afterwards.
    *
-   * @param blocking for what may wait for a driver
+   * @param blocking runs tasks that may wait for a driver
    */
   void close(String why, Executor blocking);
 }

@@ -10,20 +10,20 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * One client of an OSD: what it has under way, and replies for which its stream had no room yet.
- * Those belong to requests that count as under way until they are sent, so that the window bounds
- * them too. Replies come from any thread; the rest is for the polling thread.
+ * An OSD's state for one client connection: its requests in flight, and the replies queued under
+ * back pressure. A request stays in flight until its reply is sent, so the window also bounds that
+ * queue. Replies come from any thread; everything else runs on the polling thread.
  */
 final class Peer {
   private record Waiting(Frame frame, StreamBuffer payload) {}
 
-  /** From where a client came. */
+  /** The transport and Aeron session of a client. */
   record Origin(boolean sameHost, int session) {}
 
   /**
-   * Which of a client's connections it is.
+   * Identifies one of a client's connections.
    *
-   * @param number grows from one to the next
+   * @param number increases with each connection
    */
   record Identity(long client, long number) {
     static Identity of(Frame hello) {
@@ -42,14 +42,13 @@ final class Peer {
   private final StreamSettings settings;
   private final Rules rules;
 
-  /** What is not answered yet. */
   private final Set<Admitted> taken = ConcurrentHashMap.newKeySet();
 
   private final AtomicInteger requests = new AtomicInteger();
   private final AtomicInteger bytes = new AtomicInteger();
   private volatile boolean lost;
 
-  /** Under the lock of itself. */
+  /** Guarded by itself. */
   private final Deque<Waiting> waiting = new ArrayDeque<>();
 
   private final AtomicInteger waitingCount = new AtomicInteger();
@@ -82,7 +81,10 @@ final class Peer {
     return origin;
   }
 
-  /** Counts a request as under way, until its reply is sent. False: it exceeds any window. */
+  /**
+   * Counts a request as in flight until its reply is sent. Returns false if it exceeds the maximum
+   * window.
+   */
   boolean admit(Frame request) {
     int r = requests.incrementAndGet();
     int b = bytes.addAndGet(request.length());
@@ -103,7 +105,7 @@ final class Peer {
     bytes.addAndGet(-request.length());
   }
 
-  /** It is to be dropped with this peer. */
+  /** Registers a request, so that closing the connection drops it. */
   void took(Admitted request) {
     taken.add(request);
   }
@@ -112,7 +114,7 @@ final class Peer {
     taken.remove(request);
   }
 
-  /** Answers what cannot be begun in time any more. */
+  /** Fails the waiting requests whose deadline has passed. */
   void dropLate() {
     taken.forEach(Admitted::dropIfLate);
   }
@@ -125,23 +127,23 @@ final class Peer {
     return bytes.get();
   }
 
-  /** Sends a frame that nobody misses if there is no room for it. */
+  /** Sends a frame that may be dropped under back pressure. */
   FrameSink.Sent send(Frame frame) {
     return out.trySend(frame, MemorySegment.NULL);
   }
 
   /**
-   * Sends the reply to an admitted request, or keeps a copy until there is room.
+   * Sends the reply to an admitted request, or queues a copy under back pressure.
    *
-   * @return whether the polling thread has to look after this peer
+   * @return whether the polling thread must service this connection
    */
   boolean reply(Frame frame, MemorySegment payload, long now) {
-    // Before it is sent: who has the answer may send the next request at once.
+    // Release first: the client may send its next request as soon as it has the reply.
     release(frame);
     if (lost) {
       return false;
     }
-    // Others' replies that wait go first, or a busy stream would never let them through.
+    // Queued replies go first, or a busy stream would starve them.
     FrameSink.Sent sent =
         waitingCount.get() > 0 ? FrameSink.Sent.FULL : out.trySend(frame, payload);
     return switch (sent) {
@@ -180,7 +182,7 @@ final class Peer {
     }
   }
 
-  /** Sends what waits, as far as there is room; false if there was not enough. */
+  /** Sends queued replies; returns false if back pressure remains. */
   boolean drain(long now) {
     synchronized (waiting) {
       while (!waiting.isEmpty() && !lost) {
@@ -218,14 +220,14 @@ final class Peer {
     return now - heardNanos > 2 * settings.silence().toNanos();
   }
 
-  /** Its stream was found closed, or takes nothing for too long. */
+  /** Whether the stream is closed, or has been blocked for too long. */
   boolean isLost() {
     return lost;
   }
 
   /**
-   * Frees what waits; replies that come later go nowhere. Its client asks again by another
-   * connection, or is gone: what has not begun must not be carried out behind that.
+   * Frees the queued replies and discards later ones. Requests that have not started are dropped,
+   * so that they cannot run after the client's retry on another connection.
    */
   void close() {
     lost = true;

@@ -10,20 +10,15 @@ import java.util.concurrent.CompletableFuture;
 final class Pending {
   private final ObjectRequest request;
 
-  /** Of the caller: what is written, or where to what is read goes. */
+  /** The caller's buffer: the source of a write or the destination of a read. */
   private final MemorySegment memory;
 
   private final Duration patience;
   private final CompletableFuture<Result<Transfer>> done = new CompletableFuture<>();
 
-  /** Under the lock of the window that it is in. */
+  /** Guarded by the window that holds this request. */
   long deadlineNanos;
 
-  /**
-   * One request.
-   *
-   * @param patience how long its caller waits for the OSD
-   */
   Pending(ObjectRequest request, MemorySegment memory, Duration patience) {
     this.request = request;
     this.memory = memory;
@@ -39,7 +34,7 @@ final class Pending {
     return request;
   }
 
-  /** What goes to the OSD. */
+  /** Returns the bytes to send to the OSD. */
   MemorySegment payload() {
     return switch (request.kind()) {
       case READ -> MemorySegment.NULL;

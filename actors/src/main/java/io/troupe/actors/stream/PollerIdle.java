@@ -3,20 +3,20 @@ package io.troupe.actors.stream;
 import java.lang.invoke.VarHandle;
 
 /**
- * How a polling thread waits. Who has something for it wakes it, see {@link Wakeups}. Of those who
- * cannot, short parks keep the latency low while there was something lately; after that long ones
- * keep an idle node quiet.
+ * The idle strategy of a polling thread. Senders wake the thread, see {@link Wakeups}. For senders
+ * that cannot, short parks keep the latency low after recent traffic, and long parks then keep an
+ * idle node quiet.
  */
 final class PollerIdle {
-  /** What the poller may find without being woken. */
+  /** How soon the poller must poll again without a wake-up. */
   enum Outlook {
-    /** Something has to be tried again soon. */
+    /** A send or a setup must be retried soon. */
     PRESSING,
-    /** Messages of who cannot wake it: processes of earlier versions. */
+    /** Messages may arrive without a wake-up, from processes of older releases. */
     OPEN,
-    /** Only who can wake it has something for it, but from another process. */
+    /** All senders wake the poller, but some do so from another process. */
     WOKEN,
-    /** Nothing but what can wait for {@link #NOTHING_PARK}: new work begins with a wake-up. */
+    /** New work begins with a wake-up, and everything else can wait for {@link #NOTHING_PARK}. */
     NOTHING
   }
 
@@ -38,15 +38,15 @@ final class PollerIdle {
   private int tries;
   private long lastWork = System.nanoTime();
 
-  /** Sleeps by another one from now on; from any thread. */
+  /** Switches to another wake-up signal. Thread-safe. */
   void sleepBy(Alarm another) {
     another.say(AWAKE);
     Alarm former = alarm;
     alarm = another;
-    former.ring(AWAKE); // nobody else does any more
+    former.ring(AWAKE); // no sender uses the old signal any more
   }
 
-  /** Called by the poller after it looked once at all that it polls. */
+  /** Called by the poller after each duty cycle. */
   void idle(long work, Outlook outlook) {
     Alarm here = alarm;
     if (work > 0) {
@@ -65,7 +65,7 @@ final class PollerIdle {
       here.sleep(DOZING, park);
       here.say(AWAKE);
     } else if (here.state() != ASLEEP) {
-      // Looks once more: what came before this was seen by others gets no wake-up.
+      // Poll once more: a message sent before this state became visible causes no wake-up.
       here.say(ASLEEP);
     } else {
       here.sleep(ASLEEP, park);
@@ -95,12 +95,12 @@ final class PollerIdle {
     return since < WHILE_AGO_NANOS ? LONG_PARK : LONGEST_PARK;
   }
 
-  /** There is a message for the poller. */
+  /** Wakes the poller for a new message. */
   void wake() {
     wakeFrom(DOZING);
   }
 
-  /** There may be one soon: short parks will find it, long ones would not. */
+  /** Ends a long park because a message may arrive soon. Short parks will find it anyway. */
   void rouse() {
     wakeFrom(ASLEEP);
   }
@@ -115,7 +115,7 @@ final class PollerIdle {
   }
 
   private static void wake(Alarm alarm, int least) {
-    // What was sent before must be seen by a poller that says after this that it sleeps.
+    // A poller that announces its sleep after this point must see all earlier messages.
     VarHandle.fullFence();
     if (alarm.state() >= least) {
       alarm.ring(AWAKE);

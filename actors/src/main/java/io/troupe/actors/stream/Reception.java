@@ -15,44 +15,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whom an OSD serves, and what it has taken in of them. Frames and times come in; frames go out by
- * what {@link Ways} makes. One polling thread drives it, answers come from any thread.
+ * The OSD's state machine for object streams: its clients and their admitted requests. The caller
+ * supplies frames and the time, and replies go out through streams from {@link Ways}. One polling
+ * thread drives it; replies come from any thread.
  *
- * <p>A client asks again by a new connection for what it got no answer to. So what came by an
- * earlier one must not be carried out behind that: a hello with the highest number ever seen of its
- * client ends its earlier connections, whether they are open, being opened, or only remembered.
+ * <p>A client retries unanswered requests on a new connection, so requests from an earlier
+ * connection must not run afterwards. A HELLO with a client's highest number so far therefore ends
+ * its earlier connections, whether they are open, being opened or only remembered.
  */
 final class Reception {
   private static final Logger LOG = LoggerFactory.getLogger(Reception.class);
 
-  /** Makes streams to clients. */
+  /** Creates reply streams to clients. */
   interface Ways {
-    /** From where a client speaks: {@code address:port}, or {@code aeron:ipc}. */
+    /** Returns a client's source address: {@code address:port}, or {@code aeron:ipc}. */
     String source(Peer.Origin origin);
 
     /**
-     * Begins to make one.
+     * Starts creating a stream, and returns its registration id.
      *
-     * @throws IllegalStateException naming why there will be none
+     * @throws IllegalStateException with the reason, if the stream cannot be created
      */
     long begin(Peer.Origin origin, String channel, int stream);
 
     /**
-     * What was made of it; empty: not yet.
+     * Returns the stream; empty if it is not ready yet.
      *
-     * @throws IllegalStateException naming why there will be none
+     * @throws IllegalStateException with the reason, if the stream cannot be created
      */
     Optional<FrameSink> made(long way, String channel, int stream);
 
     void abandon(long way);
 
-    /** Whose key a client has shown, where that has a grant. */
+    /** Returns the client's subject, if it is an untrusted client. */
     default Optional<Bearer> guest(Peer.Origin origin) {
       return Optional.empty();
     }
   }
 
-  /** A client that said hello and whose way back is being made. */
+  /** A client that has sent a HELLO and whose reply stream is being created. */
   private record Opening(
       Frame hello, String channel, Peer.Origin origin, long way, long deadlineNanos) {}
 
@@ -66,10 +67,10 @@ final class Reception {
   private final BufferPool pool;
   private final MemoryInTurn memory;
 
-  /** Peers with replies that wait, or that are lost. */
+  /** Connections that have queued replies or are lost. */
   private final Set<Peer> attention = ConcurrentHashMap.newKeySet();
 
-  // Of the polling thread.
+  // Owned by the polling thread.
   private final Map<Long, Peer> peers = new HashMap<>();
   private final Map<Long, Opening> openings = new HashMap<>();
   private final NewestConnections newest = new NewestConnections();
@@ -77,17 +78,17 @@ final class Reception {
   private int refused;
   private int misdirected;
 
-  /** Why the last one was refused for another reason; empty: none was since the last sweep. */
+  /** The last other reason for refusing a HELLO since the previous sweep; empty if none. */
   private String refusal = "";
 
-  /** What was wrong with the last frame that could not be read; likewise. */
+  /** The error of the last malformed frame since the previous sweep; empty if none. */
   private String malformed = "";
 
   /**
-   * Serves nobody yet.
+   * Creates a server without clients.
    *
-   * @param osd that hellos have to be meant for
-   * @param wake the polling thread has something to do
+   * @param osd the name that a HELLO must address
+   * @param wake wakes the polling thread
    */
   Reception(
       String osd,
@@ -113,16 +114,16 @@ final class Reception {
     return memory;
   }
 
-  // ---- rounds of the polling thread
+  // ---- duty cycle of the polling thread
 
-  /** Sends replies that waited; whether some still do. */
+  /** Sends queued replies; returns whether any remain. */
   boolean attend() {
     if (attention.isEmpty()) {
       return false;
     }
     for (Iterator<Peer> i = attention.iterator(); i.hasNext(); ) {
       Peer peer = i.next();
-      // Taken out before it is looked at: what comes in between puts it back.
+      // Remove before draining, so that a concurrent reply adds it again.
       i.remove();
       if (!peer.drain(clock.getAsLong())) {
         attention.add(peer);
@@ -135,7 +136,7 @@ final class Reception {
     return !attention.isEmpty();
   }
 
-  /** Ways back that have been made since; how many. */
+  /** Completes the connections whose reply streams are ready, and returns their number. */
   long open() {
     long opened = 0;
     for (Iterator<Opening> i = openings.values().iterator(); i.hasNext(); ) {
@@ -155,7 +156,7 @@ final class Reception {
                   rules,
                   clock.getAsLong());
           peers.put(o.hello.connection(), peer);
-          // If it does not get through, the client says hello again.
+          // If the WELCOME is lost, the client repeats its HELLO.
           FrameSink.Sent unused = grant(peer, Frame.Kind.WELCOME, o.hello);
         } else if (clock.getAsLong() - o.deadlineNanos > 0) {
           i.remove();
@@ -173,7 +174,7 @@ final class Reception {
     return !openings.isEmpty();
   }
 
-  /** Clients that are gone, or fell silent, are forgotten, and requests that nobody waits for. */
+  /** Drops lost and silent clients, and expired requests. */
   void sweep() {
     long now = clock.getAsLong();
     for (Iterator<Peer> i = peers.values().iterator(); i.hasNext(); ) {
@@ -208,8 +209,8 @@ final class Reception {
   }
 
   /**
-   * All windows together are granted from the memory for payloads, down to one request each.
-   * Clients learn theirs by the answer to their next ping.
+   * Divides the payload memory among the clients' windows, with a minimum of one full request each.
+   * A client learns its window from the next PONG.
    */
   private void share() {
     window =
@@ -224,7 +225,7 @@ final class Reception {
     attention.remove(peer);
   }
 
-  /** Nobody is served any more, until they say hello again. */
+  /** Drops all clients. They can reconnect with a new HELLO. */
   void close() {
     peers.values().forEach(this::drop);
     peers.clear();
@@ -232,7 +233,7 @@ final class Reception {
     openings.clear();
   }
 
-  // ---- hello and welcome
+  // ---- handshake
 
   private void hello(Frame hello, String greeting, Peer.Origin origin) {
     Peer known = peers.get(hello.connection());
@@ -244,9 +245,9 @@ final class Reception {
       return;
     }
     List<String> said = greeting.lines().toList();
-    // A later version may say more in lines of its own.
+    // A later release may add lines.
     if (said.size() < 2 || !said.get(1).equals(osd)) {
-      // Said once a second by the sweep, as a client repeats its hello.
+      // The sweep logs this once a second, because clients repeat their HELLO.
       misdirected++;
       return;
     }
@@ -268,7 +269,7 @@ final class Reception {
     }
   }
 
-  /** False for a hello that was itself overtaken. */
+  /** Ends the client's earlier connections. Returns false if this HELLO is itself outdated. */
   private boolean replacesEarlier(Peer.Identity hello) {
     if (rules.keep(Rules.Rule.NEWEST_CONNECTION)) {
       if (newest.hasNewerThan(hello)) {
@@ -304,9 +305,9 @@ final class Reception {
         Frame.grant(kind, asked, window, settings.windowRequests(), clock.getAsLong()));
   }
 
-  // ---- requests and their answers
+  // ---- requests and replies
 
-  /** What comes in, over shared memory or the network. */
+  /** Returns the handler for frames from shared memory or from the network. */
   Assembly.Target from(boolean sameHost) {
     return new Requests(sameHost);
   }
@@ -334,7 +335,7 @@ final class Reception {
           return admit(frame, peer);
         }
         case PING -> {
-          // Where there is no room for it, replies are on their way, which serve as well.
+          // If the stream is full, replies are in flight, and they prove liveness too.
           if (grant(peer, Frame.Kind.PONG, frame) == FrameSink.Sent.GONE) {
             end(frame.connection(), peer);
           }
@@ -346,7 +347,7 @@ final class Reception {
       return Optional.empty();
     }
 
-    /** Its client would wait for an answer to what could not be read: it is to ask anew. */
+    /** Drops the connection, so that the client retries instead of waiting for a reply. */
     @Override
     public void broken(int session, String why) {
       malformed = why;
@@ -376,7 +377,7 @@ final class Reception {
 
   private Optional<Assembly.Slot> admit(Frame frame, Peer peer) {
     if (!peer.admit(frame)) {
-      // It is not under way, and so its answer cannot wait either.
+      // The request is outside the window, so its reply cannot be queued.
       if (peer.send(busy(frame)) != FrameSink.Sent.DONE) {
         LOG.warn("event=peer-dropped cause=window-exceeded");
         end(frame.connection(), peer);
@@ -412,7 +413,7 @@ final class Reception {
     }
   }
 
-  /** Takes a request in, on the calling thread. */
+  /** Passes a request to the handler, on the calling thread. */
   void carryOut(Admitted request) {
     if (request.dropIfLate()) {
       return;
@@ -457,7 +458,7 @@ final class Reception {
     }
   }
 
-  /** A request whose bytes come in; a peer that is dropped takes it with it. */
+  /** Receives a request's payload. Dropping the connection cancels it. */
   private final class Incoming implements Assembly.Slot {
     private final Admitted request;
     private final Frame.Kind kind;
@@ -482,7 +483,7 @@ final class Reception {
       carryOut(request);
     }
 
-    /** Its header is right, and nothing of it was carried out: the client asks again. */
+    /** Makes the client retry: the header was valid, and nothing has been executed. */
     @Override
     public void damaged(String why) {
       malformed = kind + " of file " + request.request().file() + ": " + why;

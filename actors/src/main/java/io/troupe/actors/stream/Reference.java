@@ -17,23 +17,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Where another OSD of a set has what was to be read, by the one that serves it, at the moment of
- * its answer. In a set a place holds one content ever: who reads there later gets that, or zeros
- * where it was freed or never came, or what a disk has made of it. The checksum of each block tells
- * which. Zeros are never accepted, because other content can have the same checksum.
+ * A redirect from a set's master to another member, with the locations of the requested blocks at
+ * the time of the reply. A set writes each location only once. A later read there returns that
+ * data, zeros if the block was freed or never arrived, or corrupt data, and the block's checksum
+ * tells which. Zeros are never accepted, because other data can have the same checksum.
  *
- * @param member that is to be asked
- * @param load how much the OSD reads that says so: who reads more is to refuse
- * @param answer what the bytes come with
+ * @param member the OSD to read from
+ * @param load the master's read load; a member with a higher load should refuse
+ * @param answer the result to return with the data
  */
 public record Reference(NodeId member, long load, Transfer answer, List<Run> runs) {
-  /** Of what checksums are, and segments consist. */
+  /** The block size of segments and checksums. */
   public static final int BLOCK = 4096;
 
-  /** Bytes of an object, as which a part of a segment is asked for. */
+  /** The object size with which a segment is addressed. */
   public static final int PART = 1 << 20;
 
-  /** Each is a request of its own. */
+  /** Bounded because each run is a separate request. */
   public static final int MOST_RUNS = 8;
 
   private static final int MOST_BLOCKS = Frame.MAX_PAYLOAD / BLOCK;
@@ -41,18 +41,18 @@ public record Reference(NodeId member, long load, Transfer answer, List<Run> run
   private static final int CHECKSUM_OF_ZEROS = Frame.checksum(ZEROS);
 
   /**
-   * Blocks that lie behind each other.
+   * Consecutive blocks of a segment.
    *
-   * @param checksums CRC32C of each
+   * @param checksums the CRC32C of each block
    */
   public record Run(int segment, int firstBlock, int[] checksums) {}
 
-  /** What came of it. */
+  /** The outcome of a fetch. */
   public enum Fetched {
     RIGHT,
-    /** Not all of it has come. */
+    /** Some data was not received. */
     MISSED,
-    /** Something else has. */
+    /** A checksum did not match. */
     WRONG
   }
 
@@ -60,27 +60,28 @@ public record Reference(NodeId member, long load, Transfer answer, List<Run> run
   @FunctionalInterface
   public interface Source {
     /**
-     * A part of an object of a segment, as a file.
+     * Reads a range of a segment, which is addressed as a file.
      *
-     * @return whether it has come; nothing is written to the memory after that
+     * @return whether the data arrived; the memory is not written after completion
      */
     CompletionStage<Boolean> read(FileId segment, long object, int offset, MemorySegment into);
   }
 
-  /** A segment of a set, as a file of its own: so members read and write each other's copies. */
+  /** Returns the file id under which members read and write each other's copies of a segment. */
   public static FileId segment(int set, int id) {
     return new FileId(new VolumeId(OsdId.ofSet(set).uuid()), id);
   }
 
-  // ---- the client's end
+  // ---- client side
 
-  /** Blocks and where they are to go: the last one into memory of its own, where it is cut off. */
+  /** Blocks and their destination. A partial last block goes to a separate buffer. */
   private record Piece(int segment, int firstBlock, MemorySegment into) {}
 
   /**
-   * Fetches and checks all of it.
+   * Fetches and verifies all blocks.
    *
-   * @param memory of what was to be read; holds anything if that is not {@link Fetched#RIGHT}
+   * @param memory the read's destination; its content is undefined unless the result is {@link
+   *     Fetched#RIGHT}
    */
   public CompletionStage<Fetched> fetch(int set, Source from, MemorySegment memory) {
     long whole = memory.byteSize() / BLOCK * BLOCK;
@@ -145,9 +146,9 @@ public record Reference(NodeId member, long load, Transfer answer, List<Run> run
     return Fetched.RIGHT;
   }
 
-  // ---- as the detail of an answer
+  // ---- encoding as the detail of a reply
 
-  /** At most 2 KiB. */
+  /** Encodes the redirect in at most 2 KiB. */
   public String encode() {
     ByteBuffer out = ByteBuffer.allocate(Frame.MAX_TEXT / 2);
     out.putLong(member.uuid().getMostSignificantBits());
@@ -163,10 +164,10 @@ public record Reference(NodeId member, long load, Transfer answer, List<Run> run
   }
 
   /**
-   * Reads one.
+   * Decodes a redirect.
    *
-   * @param length of what was to be read
-   * @return absent for what does not tell all of it
+   * @param length the length of the read
+   * @return empty if the redirect is malformed or does not cover the read
    */
   public static Optional<Reference> decode(String detail, int length) {
     try {

@@ -4,46 +4,46 @@ import io.troupe.actors.id.NodeId;
 import java.util.Optional;
 
 /**
- * What a client says with a read of content that several OSDs have, and of which it can fetch the
- * bytes from another one than the one that serves it. That may answer with a {@link Reference}.
+ * The redirect state that a client attaches to a read of replicated data if it can fetch from any
+ * member. The master may then reply with a {@link Reference}.
  *
- * @param client a number that tells clients apart
- * @param about of {@link Step#ASKS} the OSD on the client's own host, by its {@linkplain #number
- *     number}, or 0 for none; of {@link Step#FETCHES} how much the one reads that has named this
- *     one; else the OSD that was named, or 0 where nobody is to blame
+ * @param client identifies the client
+ * @param about for {@link Step#ASKS}, the {@linkplain #number number} of the OSD on the client's
+ *     host, or 0. For {@link Step#FETCHES}, the read load of the redirecting master. Otherwise the
+ *     OSD that the client was redirected to, or 0 if no OSD is at fault
  */
 public record Referral(Step step, int client, long about) {
-  /** How far it is; the place in this list is its number. */
+  /** The stage of a redirected read. The wire format uses the ordinal. */
   public enum Step {
-    /** It can be referred. */
+    /** The client accepts a redirect. */
     ASKS,
-    /** It was, and this is a read of a segment. */
+    /** The client follows a redirect, and this request reads a segment. */
     FETCHES,
-    /** There was no answer in time, or a refusal: now the bytes themselves are wanted. */
+    /** The member timed out or refused, so the master must return the data. */
     MISSED,
-    /** What came was not what the checksums say: the same, and somebody is to look at it. */
+    /** A checksum did not match, so the master must return the data and verify the replicas. */
     DOUBTS
   }
 
-  /** With less to be read one message more takes longer than the bytes. */
+  /** For smaller reads, the extra message takes longer than the data. */
   public static final int LEAST_BYTES = 64 << 10;
 
   private static final Step[] STEPS = Step.values();
   private static final int STEP_BITS = 8;
   private static final int STEP_MASK = (1 << STEP_BITS) - 1;
 
-  /** By which a node is told from the other members of a set. */
+  /** Returns a number that distinguishes a node from the other members of a set. */
   public static long number(NodeId node) {
     return node.uuid().getLeastSignificantBits();
   }
 
-  /** All but {@link #about} in a frame; never 0. */
+  /** Encodes everything except {@link #about} for a frame; never 0. */
   @SuppressWarnings("EnumOrdinal") // the wire format is the ordinal
   long code() {
     return (long) client << STEP_BITS | (step.ordinal() + 1);
   }
 
-  /** Absent for 0, and for steps of a later version. */
+  /** Decodes a hint; empty for 0, and for steps of a later release. */
   static Optional<Referral> of(long code, long about) {
     int step = (int) (code & STEP_MASK) - 1;
     return step < 0 || step >= STEPS.length

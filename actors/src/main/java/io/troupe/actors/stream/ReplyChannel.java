@@ -4,9 +4,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a client wants its replies. An OSD accepts three forms, so that nobody can point it at a
- * third party: shared memory if the client came that way, a {@link ResponseChannel}, or for older
- * clients a port at the address from which they came.
+ * The channel on which a client receives replies. An OSD accepts only three forms, so that replies
+ * cannot be aimed at a third party: shared memory if the client uses it, a {@link ResponseChannel},
+ * or for older clients a port at their source address.
  */
 final class ReplyChannel {
   static final String IPC = "aeron:ipc";
@@ -23,9 +23,9 @@ final class ReplyChannel {
   }
 
   /**
-   * Throws {@link IllegalArgumentException} naming the flaw.
+   * Throws {@link IllegalArgumentException} if the channel is not allowed.
    *
-   * @param source from where the hello came: {@code address:port}, or {@code aeron:ipc}
+   * @param source the origin of the HELLO: {@code address:port}, or {@code aeron:ipc}
    */
   static void check(String channel, String source) {
     if (source.equals(IPC) || channel.equals(IPC)) {

@@ -14,22 +14,22 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client has asked of one OSD: no more under way than the OSD granted, a bounded queue
- * behind that, and nothing without a deadline. Times come in, frames go to a {@link FrameSink}.
- * Requests are put in by any thread; everything else is for the polling thread, so that a
- * destination is never written to after its request was answered.
+ * A client's flow control for one OSD: the requests in flight within the granted window, a bounded
+ * queue behind it, and a deadline for each request. The caller supplies the time, and frames go to
+ * a {@link FrameSink}. Any thread may submit. Everything else runs on the polling thread, so that a
+ * destination is never written after its request has completed.
  *
- * <p>A request waits for its turn as long as its caller is patient, and as long again for its
- * answer once it was sent: who waited long is not sent only to come too late. The OSD may begin it
- * until {@link #answerNanos} before the end; so it never begins what its caller took for failed,
- * and what it begins can still be answered. What is given up keeps its place in the window: the OSD
- * has it until it says otherwise, and another one behind it would only lengthen the queue there.
+ * <p>The caller's timeout applies once in the queue and again after sending, so that a long-queued
+ * request does not expire on arrival. The OSD's start deadline is earlier by {@link #answerNanos},
+ * or by a quarter of the timeout if that is less. The OSD thus never starts a request that the
+ * caller considers failed, and has time to reply. An abandoned request keeps its window space until
+ * the OSD replies, since more requests would only lengthen the OSD's queue.
  *
- * <p>Who waits is told by {@link #answer}, never under the lock: what follows may take locks that
- * others hold who put requests in here.
+ * <p>{@link #answer} never completes a request under the lock, because dependent stages may take
+ * locks that submitting threads hold.
  */
 final class RequestWindow {
-  /** What became of a request that was put in. */
+  /** The outcome of a submission. */
   enum Submitted {
     UNDER_WAY,
     QUEUED,
@@ -37,17 +37,17 @@ final class RequestWindow {
     REFUSED,
     /** The connection has ended. */
     ENDED,
-    /** The connection was given up while nobody used it. */
+    /** The connection was closed for being idle. */
     RETIRED
   }
 
   /**
-   * An OSD refuses what is late within a second, and has begun the rest: one that does not answer
-   * that within so many times its time has forgotten it.
+   * An OSD rejects expired requests within a second, and has started the others. If it does not
+   * reply within this multiple of the request timeout, it has lost the request.
    */
   private static final int FORGOTTEN = 12;
 
-  /** One that nobody waits for any more. */
+  /** A timed-out request that still occupies the window. */
   private record GivenUp(int bytes, long answeredByNanos) {}
 
   private final long connection;
@@ -55,7 +55,7 @@ final class RequestWindow {
   private final long answerNanos;
   private final long sendNanos;
 
-  // Under the lock of this.
+  // Guarded by this.
   private final ClockBound osdClock = new ClockBound();
   private final Map<Long, Pending> underWay = new HashMap<>();
   private final Map<Long, GivenUp> givenUp = new HashMap<>();
@@ -73,7 +73,7 @@ final class RequestWindow {
   private boolean retired;
   private long usedNanos;
 
-  /** Answers that came while the lock was held; whoever lets go of it gives them. */
+  /** Completions that arose under the lock. The thread that releases the lock runs them. */
   private final List<Runnable> answers = new ArrayList<>();
 
   private volatile boolean hasAnswers;
@@ -86,7 +86,7 @@ final class RequestWindow {
     this.usedNanos = now;
   }
 
-  /** The OSD granted a window, or another one than before: what now fits goes out. */
+  /** Applies a new or changed window, and sends the requests that now fit. */
   void open(FrameSink to, int bytes, int requests, long now) {
     synchronized (this) {
       out = to;
@@ -97,7 +97,7 @@ final class RequestWindow {
     giveAnswers();
   }
 
-  /** Tells who asked, on this thread: at once, or as soon as it lets go of the lock. */
+  /** Completes a request on this thread, at once or after it releases the lock. */
   void answer(Pending p, Result<Transfer> result) {
     if (Thread.holdsLock(this)) {
       answers.add(() -> p.done().complete(result));
@@ -120,12 +120,12 @@ final class RequestWindow {
     all.forEach(Runnable::run);
   }
 
-  /** The OSD's clock showed that much when it spoke. */
+  /** Records a timestamp of the OSD's clock. */
   synchronized void heardClock(long shown, long now) {
     osdClock.heard(shown, now);
   }
 
-  /** The same in an answer to what was asked at that time. */
+  /** Records the timestamp in the reply to a ping that was sent at the given local time. */
   synchronized void heardClock(long shown, long asked, long now) {
     osdClock.answered(shown, asked, now);
   }
@@ -153,7 +153,7 @@ final class RequestWindow {
     return queued.isEmpty() ? Submitted.UNDER_WAY : Submitted.QUEUED;
   }
 
-  /** Sends what the window and the way out have room for. */
+  /** Sends as many queued requests as the window and the stream accept. */
   void pump(long now) {
     sendQueued(now);
     giveAnswers();
@@ -161,7 +161,7 @@ final class RequestWindow {
 
   private synchronized void sendQueued(long now) {
     if (pumping) {
-      return; // an answer came while its request was sent: whoever sends goes on
+      return; // reentered by a synchronous reply; the outer call continues
     }
     pumping = true;
     try {
@@ -175,10 +175,10 @@ final class RequestWindow {
     }
   }
 
-  /** Whether there may be room for another one. */
+  /** Sends one request; returns whether the stream may accept another. */
   private boolean send(FrameSink to, Pending p, long now) {
     long correlation = nextCorrelation++;
-    // Before it is sent: where there is no stream between, the answer may come at once.
+    // Register before sending, since an in-process OSD may reply synchronously.
     underWay.put(correlation, p);
     bytesUnderWay += p.bytes();
     long waitsUntil = p.deadlineNanos;
@@ -188,7 +188,7 @@ final class RequestWindow {
     try {
       sent = to.trySend(connection, correlation, osdClock.there(beginBy), p);
     } catch (RuntimeException e) {
-      // Of memory that its caller has closed, or that no other thread may read. Others go on.
+      // The caller has closed the memory or confined it to a thread. Only this request fails.
       if (underWay.remove(correlation) != null) {
         bytesUnderWay -= p.bytes();
       }
@@ -221,7 +221,7 @@ final class RequestWindow {
     queued.addFirst(p);
   }
 
-  /** Sends a frame beside the requests; the way out is for one thread at a time. */
+  /** Sends a control frame. The lock serializes access to the sink. */
   synchronized FrameSink.Sent trySend(Frame frame) {
     return out == null || ended ? FrameSink.Sent.GONE : out.trySend(frame, MemorySegment.NULL);
   }
@@ -230,12 +230,12 @@ final class RequestWindow {
     return requestsUnderWay() < windowRequests && bytesUnderWay + p.bytes() <= windowBytes;
   }
 
-  /** Who waits for that answer. */
+  /** Returns the in-flight request with the given correlation id. */
   synchronized Optional<Pending> find(long correlation) {
     return Optional.ofNullable(underWay.get(correlation));
   }
 
-  /** Takes it out of the window and sends what now fits. Empty: nobody waits for it any more. */
+  /** Removes a request from the window and sends those that now fit. Empty if it was abandoned. */
   Optional<Pending> finish(long correlation, long now) {
     Pending p;
     synchronized (this) {
@@ -248,7 +248,7 @@ final class RequestWindow {
     return Optional.ofNullable(p);
   }
 
-  /** Takes out what waited too long. */
+  /** Removes and returns the expired requests. */
   List<Pending> expire(long now) {
     List<Pending> late = takeLate(now);
     giveAnswers();
@@ -273,7 +273,8 @@ final class RequestWindow {
   }
 
   /**
-   * Takes no request any more if nothing is under way and none came for so long; whether it does.
+   * Stops accepting requests if the window is empty and has been idle that long. Returns whether it
+   * has stopped.
    */
   synchronized boolean retire(long now, long idleNanos) {
     retired |= !ended && isEmpty() && now - usedNanos > idleNanos;
@@ -284,7 +285,7 @@ final class RequestWindow {
     return retired;
   }
 
-  /** Takes out everything that somebody waits for; from now on requests are refused. */
+  /** Removes and returns all pending requests, and refuses further ones. */
   synchronized List<Pending> end() {
     ended = true;
     List<Pending> all = new ArrayList<>(underWay.values());
@@ -297,8 +298,8 @@ final class RequestWindow {
   }
 
   /**
-   * The way out was found closed, or takes nothing for too long, or the OSD does not even answer
-   * what was given up long ago.
+   * Whether the stream is closed or has been blocked for too long, or the OSD has not replied to a
+   * long-abandoned request.
    */
   synchronized boolean isLost(long now) {
     return broken
@@ -306,7 +307,7 @@ final class RequestWindow {
         || givenUp.values().stream().anyMatch(g -> now - g.answeredByNanos() > 0);
   }
 
-  /** Something fits into the window that the way out had no room for. */
+  /** Whether a request fits into the window but the stream is full. */
   synchronized boolean isPressing() {
     return isFull;
   }

@@ -5,33 +5,32 @@ import io.troupe.actors.security.Bearer;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
-/** Answers one request, once, from any thread. Its payload is valid until then. */
+/**
+ * Replies to one object request, once, from any thread. The request's payload is valid until then.
+ */
 public interface Responder {
   /**
-   * To be asked right before the disk is touched.
+   * Marks the request as started. Call it just before the disk access.
    *
-   * @return false: nobody waits for it any more, and it must not be carried out; the payload is
-   *     gone, and there is nothing to be answered
+   * @return false if the request was dropped and must not run. Its payload is then invalid, and it
+   *     needs no reply
    */
   boolean begin();
 
-  /**
-   * Whether the deadline for {@link #begin} has passed. A request with many parts asks for each.
-   */
+  /** Whether the deadline for {@link #begin} has passed. A batch checks this for each member. */
   default boolean isLate() {
     return false;
   }
 
   /**
-   * Success; the bytes are copied before it returns.
+   * Replies with success. The bytes are copied before the call returns.
    *
-   * @param incarnation of the replica that carried the request out, which a later sync has to have,
-   *     too
+   * @param incarnation the replica's incarnation, which a later sync must match
    */
   void ok(MemorySegment bytes, long incarnation);
 
   /**
-   * The same of an OSD that takes rewrites.
+   * Replies with success, on an OSD that supports write replay.
    *
    * @param rank see {@link Transfer}
    */
@@ -40,9 +39,9 @@ public interface Responder {
   }
 
   /**
-   * Success of a read of a file, of which others may have cut something off.
+   * Replies to a read of a file that other clients may have truncated.
    *
-   * @param truncateEpoch of the file, when its bytes were looked up
+   * @param truncateEpoch the file's epoch when its data was looked up
    * @param rank see {@link Transfer}
    */
   default void read(MemorySegment bytes, long incarnation, int truncateEpoch, long rank) {
@@ -50,13 +49,14 @@ public interface Responder {
   }
 
   /**
-   * Of a write that {@linkplain ObjectRequest.Append appends}.
+   * Replies to an {@linkplain ObjectRequest.Append append}.
    *
-   * @param end the {@link ObjectPosition} of the end; it was written only if it begins there
+   * @param end the {@link ObjectPosition} of the file's end; the data was written only if it starts
+   *     there
    */
   void appended(long end, long incarnation);
 
-  /** The same of an OSD that takes rewrites. */
+  /** Replies to an append, on an OSD that supports write replay. */
   default void appended(long end, long incarnation, long rank) {
     appended(end, incarnation);
   }
@@ -68,7 +68,7 @@ public interface Responder {
 
   void failed(Errno errno, String detail);
 
-  /** Who asks, where that is not trusted as a node is. */
+  /** Returns the requester's subject, if it is an untrusted client. */
   default Optional<Bearer> guest() {
     return Optional.empty();
   }

@@ -7,10 +7,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * How a client reaches an OSD and is reached by it.
+ * The Aeron channels between a client and an OSD.
  *
  * @param responses empty for shared memory, and for an older OSD, which sends to {@code replies}
- * @param alarm by which this process can be woken, where there is one
+ * @param alarm the file through which this process can be woken, if any
  * @param ownDriver this process's driver, if the route goes through the network
  */
 record Route(
@@ -23,12 +23,12 @@ record Route(
     Optional<Drivers.Driver> ownDriver)
     implements AutoCloseable {
 
-  /** Whether the OSD's driver takes this process in: it may belong to another user. */
+  /** Whether this process can use the OSD's driver, which may belong to another user. */
   static boolean isOpen(StreamEndpoint osd) {
     return Files.isWritable(Path.of(osd.driverDirectory(), "cnc.dat"));
   }
 
-  /** Through the OSD's own driver. Blocks while it connects to that. */
+  /** Creates a route through the OSD's driver. Blocks while connecting to it. */
   static Route overIpc(StreamEndpoint osd, Optional<Path> alarm) {
     return new Route(
         SharedAeron.of(osd.driverDirectory()),
@@ -40,9 +40,11 @@ record Route(
         Optional.empty());
   }
 
-  /** Through this process's driver and the network. Blocks while the OSD's name is looked up. */
+  /**
+   * Creates a route through this process's driver and the network. Blocks during the DNS lookup.
+   */
   static Route overUdp(StreamEndpoint osd, Drivers.Driver own) {
-    own.checkRoom(2); // requests go out by one, replies come in by another
+    own.checkRoom(2); // one stream for requests, one for replies
     InetSocketAddress there = Addresses.resolve(osd.udp());
     String here = Addresses.freePortTowards(there);
     Optional<ResponseChannel> responses =

@@ -4,16 +4,17 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * What the promises of the object stream rest on. Only tests leave a rule out, to see it missed.
+ * The rules that the object stream's guarantees depend on. Only tests disable one, to verify that
+ * they detect the fault.
  */
 record Rules(Set<Rule> kept) {
-  /** One of them. */
+  /** A safety rule. */
   enum Rule {
-    /** Of a client's connections only the one with the highest number ever seen is served. */
+    /** Only a client's connection with the highest number ever seen is served. */
     NEWEST_CONNECTION,
-    /** A connection that is dropped takes with it what has not begun, and what is not whole. */
+    /** Closing a connection drops its partially received and unstarted requests. */
     DROP_UNFINISHED,
-    /** Nothing is begun after the time by which its client gives it up. */
+    /** No request starts after its client's deadline. */
     DEADLINE
   }
 

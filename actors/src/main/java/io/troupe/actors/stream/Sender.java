@@ -11,7 +11,7 @@ final class Sender implements FrameSink {
   /** The driver moves to the next term within so many tries, or else within its duty cycle. */
   private static final int ROTATIONS = 3;
 
-  /** Buffers of a thread for one frame. */
+  /** Per-thread buffers for one frame. */
   private static final class Vectors {
     final UnsafeBuffer header = new UnsafeBuffer(ByteBuffer.allocateDirect(Frame.BYTES));
     final UnsafeBuffer payload = new UnsafeBuffer(0, 0);
@@ -47,8 +47,8 @@ final class Sender implements FrameSink {
         listener.ring();
         return Sent.DONE;
       }
-      // NOT_CONNECTED, CLOSED, and MAX_POSITION_EXCEEDED after 2^55 bytes, which a new connection
-      // mends.
+      // NOT_CONNECTED, CLOSED, or MAX_POSITION_EXCEEDED after 2^55 bytes. All need a new
+      // connection.
       if (position != Publication.BACK_PRESSURED && position != Publication.ADMIN_ACTION) {
         return Sent.GONE;
       }

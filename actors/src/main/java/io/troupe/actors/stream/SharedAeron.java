@@ -11,23 +11,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This process's one Aeron client of a driver, for as long as somebody uses it: each costs a
- * thread. Thread-safe.
+ * A reference-counted handle to this process's single Aeron client of a driver. Clients are shared
+ * because each costs a thread. Thread-safe.
  */
 final class SharedAeron implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SharedAeron.class);
 
-  /** Only that an image has come or gone waits for a client's conductor, never a request. */
+  /** Only image notifications wait for the client's conductor; requests never do. */
   private static final long SLEEP_MILLIS = 100;
 
   /** The client of one directory. */
   private static final class Shared {
     final String directory;
 
-    /** Under the lock of {@link #ALL}. */
+    /** Guarded by {@link #ALL}. */
     int users;
 
-    /** Set under the lock of this, while whoever connects may wait long: read without it. */
+    /** Written under this object's lock, but read without it because connecting may take long. */
     private volatile @Nullable Aeron aeron;
 
     Shared(String directory) {
@@ -42,8 +42,8 @@ final class SharedAeron implements AutoCloseable {
                 new Aeron.Context()
                     .aeronDirectoryName(directory)
                     .idleStrategy(new SleepingMillisIdleStrategy(SLEEP_MILLIS))
-                    // The default one ends the process when a driver is gone, and those of others
-                    // may go.
+                    // The default handler exits the process when a driver is gone, even another
+                    // process's driver.
                     .errorHandler(e -> LOG.debug("driver={} event=stream-error", directory, e))
                     .subscriberErrorHandler(e -> LOG.warn("event=poll-error", e)));
         aeron = a;
@@ -116,7 +116,7 @@ final class SharedAeron implements AutoCloseable {
     }
   }
 
-  /** Drivers that this process is a client of. */
+  /** Returns the number of drivers that this process is connected to. */
   static int count() {
     synchronized (ALL) {
       return ALL.size();

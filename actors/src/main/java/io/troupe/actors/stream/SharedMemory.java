@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a further stream fits into the directory of the drivers. Their files are sparse and fill
- * up later; where there is no room by then the process that writes gets a SIGBUS. So all of their
- * sizes together must fit, of all processes. Thread-safe.
+ * Checks whether another stream fits into the drivers' directory. Their files are sparse, and a
+ * process gets SIGBUS if it writes to one on a full file system. The full sizes of all processes'
+ * files must therefore fit. Thread-safe.
  */
 final class SharedMemory {
   private static final Logger LOG = LoggerFactory.getLogger(SharedMemory.class);
@@ -31,7 +31,7 @@ final class SharedMemory {
     this.streamBytes = streamBytes;
   }
 
-  /** Who starts with less serves its own process, and hardly anybody else. */
+  /** Warns if the file system is so small that the driver can hardly serve other processes. */
   static void warnIfLessThan(long bytes, Path directory) {
     try {
       long total = Files.getFileStore(directory).getTotalSpace();
@@ -49,9 +49,9 @@ final class SharedMemory {
   }
 
   /**
-   * To be asked before streams are made.
+   * Reserves space before streams are created.
    *
-   * @throws IllegalStateException naming what to do where there is no room for it
+   * @throws IllegalStateException with the remedy, if there is not enough space
    */
   synchronized void check(int streams) {
     long needed = streams * streamBytes;
@@ -85,7 +85,7 @@ final class SharedMemory {
             return FileVisitResult.CONTINUE;
           }
 
-          /** Gone in between, or not ours to see. */
+          /** Skips files that were just deleted or are not accessible. */
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException e) {
             return FileVisitResult.CONTINUE;

@@ -3,9 +3,9 @@ package io.troupe.actors.stream;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Native memory of a {@link BufferPool}; closing gives it back. */
+/** A native buffer from a {@link BufferPool}. Closing it returns it to the pool. */
 public final class StreamBuffer implements AutoCloseable {
-  /** Of requests without a payload. */
+  /** The buffer of requests without a payload. */
   static final StreamBuffer EMPTY = new StreamBuffer(MemorySegment.NULL, () -> {});
 
   private final MemorySegment segment;
@@ -23,7 +23,7 @@ public final class StreamBuffer implements AutoCloseable {
 
   @Override
   public void close() {
-    // Given back twice, it would serve two requests at once.
+    // A double release would hand the memory to two requests at once.
     if (closed.compareAndSet(false, true)) {
       giveBack.run();
     }

@@ -7,22 +7,23 @@ import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Of object streams.
+ * The settings of object streams.
  *
  * @param directory where media drivers keep their shared memory; best on a tmpfs
- * @param windowBytes payload that a client may have under way to one OSD, if that has the memory
- * @param windowRequests requests likewise
- * @param maxQueued requests that may wait for the window; beyond it they are refused with EBUSY
- * @param requestTimeout an OSD has so long to answer what it has begun
- * @param silence after so long without a word the other end counts as dead
+ * @param windowBytes the payload that a client may have in flight to one OSD, if the OSD has the
+ *     memory
+ * @param windowRequests the number of requests that a client may have in flight to one OSD
+ * @param maxQueued how many requests may wait for the window; further ones fail with EBUSY
+ * @param requestTimeout the time that an OSD has to finish a started request
+ * @param silence a peer that sends nothing for this long is considered dead
  * @param connectTimeout requests to an OSD that was not reached within this time fail
- * @param sendTimeout an end that takes in nothing for this long counts as dead
- * @param keepIdle a connection that was not used for this long is given up: each has buffers of up
- *     to 96 MiB in shared memory, and a node may know a thousand OSDs
- * @param maxPeers clients of an OSD; more are refused
- * @param memoryBytes for the payloads that an OSD holds, of all its clients
- * @param mtuBytes of datagrams to other hosts
- * @param security of streams between hosts; shared memory is then for its owner alone
+ * @param sendTimeout a peer that accepts nothing for this long is considered dead
+ * @param keepIdle a connection is closed after this idle time, since each has up to 96 MiB of
+ *     shared memory and a node may use a thousand OSDs
+ * @param maxPeers the maximum number of clients of an OSD
+ * @param memoryBytes an OSD's payload memory for all its clients
+ * @param mtuBytes the size of datagrams to other hosts
+ * @param security secures streams between hosts; shared memory is then restricted to its owner
  */
 public record StreamSettings(
     Path directory,
@@ -39,12 +40,14 @@ public record StreamSettings(
     int mtuBytes,
     Security security) {
   /**
-   * Less than the publication window, which is half a term of 16 MiB: so an offer of what the
-   * window allows finds room.
+   * Below the publication window, half of a 16 MiB term, so that a full request window fits into
+   * it.
    */
   private static final int MAX_WINDOW_BYTES = 7 << 20;
 
-  /** What any IPv4 host takes in, and the largest datagram; Aeron wants multiples of 32. */
+  /**
+   * The size that every IPv4 host accepts, and the largest datagram. Aeron needs multiples of 32.
+   */
   private static final int MIN_MTU = 576;
 
   private static final int MAX_MTU = 65_504;
@@ -84,12 +87,11 @@ public record StreamSettings(
     return new DatagramSize(mtuBytes);
   }
 
-  /** How often a client makes itself heard. */
   Duration pingInterval() {
     return silence.dividedBy(3);
   }
 
-  /** Of the process that has this ActorSystem. */
+  /** Returns the settings of an ActorSystem's process. */
   public static StreamSettings of(ActorSystem<?> system) {
     return of(system.settings().config().getConfig("troupe.stream"), Security.of(system));
   }

@@ -7,45 +7,45 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Where a file ends, as far as one OSD can tell: by what it was asked to write, and by what lay
- * there before. By that it gives out the places of {@linkplain ObjectRequest.Append appends}, so
- * that no two clients write to the same one:
+ * Tracks the end of a file on one OSD, from the writes that it receives and the existing data. It
+ * assigns the offsets of {@linkplain ObjectRequest.Append appends}, so that no two clients write
+ * the same range:
  *
  * <ul>
- *   <li>who begins in an object gets a place from the OSD that has it, behind all that began there
- *       before, wherever that ends;
- *   <li>each part of an append is looked at: an OSD that has begun anew knows of no place that it
- *       gave away, and who comes first has it;
- *   <li>an append is known by its number: who asks again, since an answer was lost, gets the same
- *       place, and so does the next one after one that failed.
+ *   <li>The OSD of the object in which an append starts assigns its offset, after all appends that
+ *       started there earlier, wherever they end.
+ *   <li>Every part of an append is checked. A restarted OSD has forgotten its reservations, and the
+ *       first request for a range wins.
+ *   <li>Appends are numbered. A retry after a lost reply gets the same offset, and so does the next
+ *       append after a failed one.
  * </ul>
  *
- * <p>Of one truncate epoch; not thread-safe; no I/O.
+ * <p>Covers one truncate epoch. Not thread-safe; does no I/O.
  */
 public final class Tail {
-  /** Of more than that nobody has an append under way any more, as each has one at a time. */
+  /** Older writers are assumed to be idle, since each has only one append in flight. */
   private static final int MAX_WRITERS = 1024;
 
-  /** The parts of an append that are late find others behind them; not that many. */
+  /** Exceeds the number of ranges that can overtake a delayed part of an append. */
   private static final int MAX_RANGES = 256;
 
-  /** The object in which an append is asked for. */
+  /** The object that an append addresses. */
   public interface Target<E extends Exception> {
     /**
-     * Up to where it has content; whoever wrote that may have told no MRC.
+     * Returns the end of the object's data, which its writer may not have reported to an MRC.
      *
-     * @param from more than that is known already
+     * @param from the offset up to which the file is already known to extend
      */
     int contentEnd(int from) throws E;
 
-    /** Whether it has anything but zeros in a range. */
+    /** Whether a range contains non-zero bytes. */
     boolean hasContent(int from, int length) throws E;
 
-    /** Writes what is to be appended to where it was asked for. */
+    /** Writes the appended data at the requested offset. */
     void write() throws E;
   }
 
-  /** In bytes of the file. */
+  /** A range of byte offsets in the file. */
   private record Range(long begin, long end) {
     boolean meets(Range other) {
       return begin <= other.end && other.begin <= end;
@@ -61,15 +61,15 @@ public final class Tail {
   }
 
   /**
-   * What the last append of a writer was given.
+   * The range assigned to a writer's last append.
    *
-   * @param promised its client was told, and has not written there
+   * @param promised whether the client was given the range and has not written it yet
    */
   private record Taken(int number, Range range, boolean promised) {
     /**
-     * Whether that append can have the same place once more, or a longer one after it has failed.
+     * Whether a retry, or a longer append after a failed one, can reuse this offset.
      *
-     * @param end behind everything that is known
+     * @param end the known end of the file
      */
     boolean hasRoom(ObjectRequest.Append a, long end) {
       return number == a.number()
@@ -82,13 +82,13 @@ public final class Tail {
   /** Known since the first append. */
   private int objectSizeBytes;
 
-  /** Behind everything that is known to be there. */
+  /** The known end of the file, as an {@link ObjectPosition}. */
   private long end;
 
-  /** Of objects up to this one it is known what they had before. */
+  /** The highest object whose existing data has been examined. */
   private long lookedAt = -1;
 
-  /** What appends have; the newest last. */
+  /** The ranges assigned to appends, newest last. */
   private final Deque<Range> taken = new ArrayDeque<>(1);
 
   private final Map<Long, Taken> last =
@@ -109,15 +109,15 @@ public final class Tail {
     return truncateEpoch;
   }
 
-  /** A range was written that belongs where it is. */
+  /** Records a write at a fixed offset. */
   public void written(long object, int offset, int length) {
     end = Math.max(end, ObjectPosition.of(object, offset + length));
   }
 
   /**
-   * Whether a range lies where somebody was told to append, and has not done so yet.
+   * Whether a range overlaps one that is assigned to an append but not yet written.
    *
-   * @param offset in the object
+   * @param offset the offset in the object
    */
   public boolean isPromised(long object, int offset, int length) {
     long begin = object * objectSizeBytes + offset;
@@ -126,11 +126,11 @@ public final class Tail {
   }
 
   /**
-   * What another OSD has to know that is given this one's content, so that it gives no place away
-   * twice, and leaves none free that somebody was told to write to.
+   * The append state that a migration passes to its target, so that the target assigns no range
+   * twice and honours all reservations.
    *
-   * @param end behind everything that is known to be there, as an {@link ObjectPosition}
-   * @param objectSizeBytes 0 where nobody has appended
+   * @param end the known end of the file, as an {@link ObjectPosition}
+   * @param objectSizeBytes 0 if there has been no append
    */
   public record Places(long end, int objectSizeBytes, List<Given> given) {
     public Places {
@@ -139,13 +139,13 @@ public final class Tail {
   }
 
   /**
-   * The place of a writer's last append, in bytes of the file.
+   * The range of a writer's last append, as byte offsets in the file.
    *
-   * @param promised its client was told, and has not written there
+   * @param promised whether the client was given the range and has not written it yet
    */
   public record Given(long writer, int number, long begin, long end, boolean promised) {}
 
-  /** Where the file ends now, and who may still come for a place. */
+  /** Returns the current end of the file and the writers' reservations. */
   public Places places() {
     return new Places(
         end,
@@ -162,7 +162,7 @@ public final class Tail {
             .toList());
   }
 
-  /** Goes on where another OSD was that had this content before. */
+  /** Takes over the append state of the OSD that had the data before. */
   public void goOn(Places before) {
     end = Math.max(end, before.end());
     objectSizeBytes = Math.max(objectSizeBytes, before.objectSizeBytes());
@@ -174,12 +174,12 @@ public final class Tail {
   }
 
   /**
-   * Writes a part of an append if it has its place where it was asked for. One that has it
-   * elsewhere in the same object is given that, and its client asks for it there. Where it belongs
-   * into another object it is a matter of that one's OSD; so it is for the whole write when a later
-   * part of it finds its place taken.
+   * Writes a part of an append if the requested offset is the right one. If the append belongs
+   * elsewhere in the same object, that range is reserved and the client resends there. If it
+   * belongs in another object, that object's OSD decides. The whole append is placed again if a
+   * later part finds its range taken.
    *
-   * @return the place
+   * @return the position at which the data belongs
    */
   public <E extends Exception> long append(
       ObjectRequest request, ObjectRequest.Append a, Target<E> object) throws E {
@@ -222,7 +222,10 @@ public final class Tail {
     return mine != null && mine.hasRoom(a, known) ? mine.range().begin() : Math.max(known, wanted);
   }
 
-  /** Whoever was told the end of this append may have written behind it already. */
+  /**
+   * Whether the range of a later part is free. Other appends may already have been written after
+   * it.
+   */
   private <E extends Exception> boolean isFree(
       ObjectRequest request, ObjectRequest.Append a, long wanted, long known, Target<E> object)
       throws E {
@@ -230,7 +233,8 @@ public final class Tail {
     Taken mine = last.get(a.writer());
     return (mine != null && mine.hasRoom(a, known) && mine.range().begin() + a.before() == wanted)
         || (taken.stream().noneMatch(r -> r.overlaps(wanted, wanted + length))
-            // From before this begun, where the OSD of the first part has forgotten how far it was.
+            // Data may predate this state, if the OSD of the first part has forgotten the end of
+            // the file.
             && !object.hasContent(request.offsetInObject(), length));
   }
 

@@ -1,16 +1,15 @@
 package io.troupe.actors.stream;
 
 /**
- * A read or write that was carried out.
+ * The result of a successful object read or write.
  *
- * @param incarnation of the replica that answered; a write is durable once a sync of the same
+ * @param incarnation the replica's incarnation; a write is durable once a sync of the same
  *     incarnation has succeeded
- * @param end of a write that {@linkplain ObjectRequest.Append appends}: where the end of the file
- *     was; the write was carried out only if it begins there. Of a read the truncate epoch that the
- *     file has at the OSD, or 0 where that does not tell
- * @param rank of a write among all that the OSD has carried out, in all incarnations: by it the
- *     write can be {@linkplain ObjectRequest.Rewrite made again}. Of a read any number; 0 where the
- *     OSD takes no rewrites
+ * @param end for an {@linkplain ObjectRequest.Append append}, the previous end of the file; the
+ *     data was written only if it starts there. For a read, the file's truncate epoch at the OSD,
+ *     or 0 if not reported
+ * @param rank a write's sequence number across all incarnations of the OSD, used to {@linkplain
+ *     ObjectRequest.Rewrite replay} it. Arbitrary for a read; 0 if the OSD does not support replay
  */
 public record Transfer(int bytes, long incarnation, long end, long rank) {
   /** The {@code end} of a write that the OSD has synced before its reply. */
@@ -26,7 +25,7 @@ public record Transfer(int bytes, long incarnation, long end, long rank) {
         && end == SYNCED;
   }
 
-  /** By an OSD that takes no rewrites. */
+  /** Creates the result of an OSD without write replay. */
   public Transfer(int bytes, long incarnation, long end) {
     this(bytes, incarnation, end, 0);
   }

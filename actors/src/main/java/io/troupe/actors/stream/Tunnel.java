@@ -20,25 +20,25 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object stream between hosts within TLS, whose records are the messages of Aeron. Before them
- * the client says in the clear where it listens:
+ * An object stream between hosts inside TLS, whose records travel as Aeron messages. The client
+ * first sends its reply channel in plaintext:
  *
  * <pre>
  *   0 "TroupTLS" | 8 the stream of replies i32 | 12 their channel
  * </pre>
  *
- * Frames are sent from any thread; the rest is for the polling thread.
+ * Any thread may send frames; everything else runs on the polling thread.
  */
 final class Tunnel implements FrameSink, FragmentHandler {
   private static final long MAGIC = 0x54726f7570544c53L;
   private static final int CHANNEL = Long.BYTES + Integer.BYTES;
 
-  /** What records and fragments add to a frame is less than this, and an eighth of it. */
+  /** TLS records and fragments add less than this, plus an eighth of the frame's size. */
   private static final int MORE_BYTES = 128 << 10;
 
-  /** Where a client wants its replies. */
+  /** The client's plaintext first message, which names its reply channel. */
   record Opening(String channel, int stream) {
-    /** Empty for any other message. */
+    /** Decodes a preamble; empty for any other message. */
     static Optional<Opening> of(DirectBuffer message, int at, int length) {
       if (length <= CHANNEL
           || length > Frame.MAX_GREETING
@@ -66,7 +66,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
   private final UnsafeBuffer record = new UnsafeBuffer(0, 0);
   private volatile boolean over;
 
-  /** Of the frame that is coming in. */
+  /** The remaining bytes of the incoming frame. */
   private int missingBytes;
 
   private int session;
@@ -74,10 +74,10 @@ final class Tunnel implements FrameSink, FragmentHandler {
   private @Nullable ByteBuffer viewed;
   private ByteBuffer view = ByteBuffer.allocate(0);
 
-  // Under the lock of this.
+  // Guarded by this.
   private @Nullable DatagramSender out;
 
-  /** Sealed, and so to be sent before all else: TLS counts its records. */
+  /** Encrypted data that must be sent first, because TLS records have implicit sequence numbers. */
   private final Deque<ByteBuffer> owed = new ArrayDeque<>();
 
   /** Whether {@link #owed} has entries; lets the polling thread skip the lock. */
@@ -100,7 +100,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
     this.assembly = assembly;
   }
 
-  /** A client's end; it begins the handshake. */
+  /** Creates a client's end, and starts the handshake. */
   static Tunnel connect(
       StreamSettings settings, Opening opening, DatagramSender out, Assembly assembly)
       throws IOException {
@@ -111,12 +111,12 @@ final class Tunnel implements FrameSink, FragmentHandler {
     return tunnel;
   }
 
-  /** An OSD's end, whose way back is still to be made. */
+  /** Creates an OSD's end, which has no reply stream yet. */
   static Tunnel accept(StreamSettings settings, Assembly assembly) {
     return new Tunnel(settings.security()::acceptingGuests, settings.datagram(), assembly);
   }
 
-  /** Which it owns from now on. */
+  /** Takes ownership of the outgoing stream. */
   synchronized void sendBy(DatagramSender sender) {
     out = sender;
   }
@@ -133,7 +133,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
     return over;
   }
 
-  // ---- out
+  // ---- sending
 
   @Override
   public Sent trySend(Frame frame, MemorySegment payload) {
@@ -156,7 +156,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
     } catch (IOException e) {
       over = true;
       return Sent.GONE;
-    } catch (RuntimeException e) { // its caller has closed the memory: half of a frame has gone
+    } catch (RuntimeException e) { // the caller closed the memory after part of the frame was sent
       over = true;
       throw e;
     }
@@ -173,7 +173,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
     }
   }
 
-  /** Sends what found no room before; whether nothing is left. */
+  /** Sends the queued data; returns whether the queue is now empty. */
   boolean flush() {
     return !owes || sendOwed();
   }
@@ -186,7 +186,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
     return !owes;
   }
 
-  // ---- in
+  // ---- receiving
 
   @Override
   public void onFragment(DirectBuffer buffer, int offset, int length, Header header) {
@@ -220,7 +220,9 @@ final class Tunnel implements FrameSink, FragmentHandler {
     return view.limit(at + length).position(at);
   }
 
-  /** A frame begins with a record, which has all of its header. */
+  /**
+   * Handles a decrypted record. Each frame starts a new record, which contains its whole header.
+   */
   private void opened(ByteBuffer plain) {
     int length = plain.remaining();
     record.wrap(plain.array(), plain.arrayOffset() + plain.position(), length);

@@ -20,16 +20,16 @@ import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 
 /**
- * What comes to an OSD from other hosts: through a {@link Tunnel} where a client has begun with
- * one, else as it is, if that is allowed. For the polling thread.
+ * Dispatches an OSD's traffic from other hosts: to a {@link Tunnel} if the client has opened one,
+ * and otherwise as plaintext if that is allowed. Used only by the polling thread.
  */
 final class Tunnels implements FragmentHandler {
   private static final long HANDSHAKE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A way back that takes longer is far, or blocked. */
+  /** If a reply stream takes longer to set up, the client is distant or blocked. */
   private static final long PRESSING_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-  /** Makes streams to clients; as {@link Reception.Ways}. */
+  /** Creates streams to clients, like {@link Reception.Ways}. */
   interface Ways {
     String source(Peer.Origin origin);
 
@@ -50,16 +50,18 @@ final class Tunnels implements FragmentHandler {
   private final Ways ways;
   private final Supplier<Assembly> plain;
 
-  /** By session. Those that are over stay with it: what it still brings is of no stranger. */
+  /**
+   * Closed tunnels stay until their session ends, so that late data is not mistaken for a new
+   * client.
+   */
   private final Map<Integer, Known> known = new HashMap<>();
 
-  /** Sessions that have no tunnel though they began with one. */
+  /** Sessions whose request for a tunnel was refused. */
   private final Set<Integer> passedOver = new HashSet<>();
 
-  /** Whose way back is being made. */
+  /** Tunnels whose reply stream is being created. */
   private final List<Known> opening = new ArrayList<>();
 
-  /** Those whose handshake is under way. */
   private final List<Known> young = new ArrayList<>();
 
   Tunnels(StreamSettings settings, Ways ways, Supplier<Assembly> plain) {
@@ -84,7 +86,7 @@ final class Tunnels implements FragmentHandler {
     if (passedOver.contains(header.sessionId())) {
       return;
     }
-    // What follows the first fragment of a frame may be any file's content.
+    // Later fragments of a frame contain file data, which could look like a preamble.
     Optional<Tunnel.Opening> begins =
         (header.flags() & FrameDescriptor.BEGIN_FRAG_FLAG) == 0
             ? Optional.empty()
@@ -119,7 +121,7 @@ final class Tunnels implements FragmentHandler {
     }
   }
 
-  /** Goes on with handshakes; whether one has something to send that has to wait. */
+  /** Advances the handshakes; returns whether one has data waiting to be sent. */
   boolean attend() {
     if (young.isEmpty()) {
       return false;
@@ -156,7 +158,7 @@ final class Tunnels implements FragmentHandler {
     k.tunnel.close();
   }
 
-  /** Forgets those whose sessions have ended. */
+  /** Removes the tunnels of sessions that have ended. */
   void retain(IntPredicate isAlive) {
     passedOver.removeIf(session -> !isAlive.test(session));
     known
@@ -173,7 +175,10 @@ final class Tunnels implements FragmentHandler {
             });
   }
 
-  /** The ways of the {@link Reception}: who has come through a tunnel is answered through it. */
+  /**
+   * Returns the factory for the {@link Reception}. A client with a tunnel gets its replies through
+   * it.
+   */
   Reception.Ways back() {
     return new Reception.Ways() {
       private final Map<Long, Tunnel> chosen = new HashMap<>();
@@ -195,7 +200,7 @@ final class Tunnels implements FragmentHandler {
         if (k == null && (origin.sameHost() || security.mode().takesPlain())) {
           return ways.begin(origin, channel, stream);
         }
-        // A second one with the same way would get the stream below the tunnel.
+        // A second HELLO with the same id would get the unencrypted stream beneath the tunnel.
         if (k == null || chosen.putIfAbsent(k.way, k.tunnel) != null) {
           throw new IllegalStateException("a hello that has no tunnel of its own");
         }

@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Threads by what they listen to, so that a sender can wake one instead of letting it find the
- * message after its park. Those of other processes are reached by files beside the driver's. Only a
- * short cut: nothing depends on it.
+ * A registry of polling threads by stream, so that a sender can wake the receiver instead of
+ * waiting for its park to end. Threads of other processes are reached through files in the driver's
+ * directory. This is only an optimization.
  */
 final class Wakeups {
   /** The receiving end of a stream, or a driver. */
@@ -45,12 +45,11 @@ final class Wakeups {
       }
     }
 
-    /** Whether there is somebody whom it wakes. */
     boolean isHeard() {
       return far.isPresent() || isHere(key);
     }
 
-    /** Whether that is in another process. */
+    /** Whether the listener is in another process. */
     boolean isFar() {
       return far.isPresent();
     }
@@ -65,18 +64,18 @@ final class Wakeups {
   }
 
   /**
-   * Lets the driver's process wake a listener, too, if it may write to its alarm: one of root is
-   * given to the driver's user.
+   * Lets the driver's process wake a listener. That process needs write access, so a file of root
+   * is chowned to the driver's user.
    *
-   * @param alarm the file by which it sleeps, in the same file system
-   * @return false where that cannot be
+   * @param alarm the listener's signal file, on the same file system
+   * @return false if that is not possible
    */
   static boolean publish(Key key, Path alarm) {
     try {
       UserPrincipal other = Files.getOwner(Path.of(key.driverDirectory()));
       if (!other.equals(Files.getOwner(alarm))) {
         if (!Files.getAttribute(alarm, "unix:nlink").equals(1)) {
-          return false; // another user's driver has it
+          return false; // already linked to another user's driver
         }
         Files.setOwner(alarm, other);
       }
@@ -92,11 +91,11 @@ final class Wakeups {
     try {
       Files.deleteIfExists(key.file());
     } catch (IOException e) {
-      // It goes with the driver's directory.
+      // The file is removed with the driver's directory.
     }
   }
 
-  /** Whether this process listens there. */
+  /** Whether the listener is in this process. */
   static boolean isHere(Key key) {
     return LISTENERS.containsKey(key);
   }
@@ -108,7 +107,7 @@ final class Wakeups {
     }
   }
 
-  /** For whoever sends there more than once. */
+  /** Returns a reusable waker for a listener. */
   static Bell bell(Key key) {
     return new Bell(key, isHere(key) ? Optional.empty() : Alarm.Shared.find(key.file()));
   }

@@ -7,20 +7,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One time that a client asks for a change.
+ * The context of one attempt of a client's change request.
  *
- * @param again whether it has asked before: that earlier attempt may still be on its way, and must
- *     do nothing any more once this one is answered
- * @param incarnation number of the {@link Incarnation} that it asks: no other one counts an open
- *     for it; 0 where it does not say
- * @param untilMicros after which nobody waits for it, so that it must not be carried out any more:
- *     microseconds since 1970, by the clock of the MRC; 0 where it does not say
- * @param durability of the volume, as far as the client has heard: only with {@link
- *     MetadataDurability#INTERVAL} may the answer come before the disk has the change
- * @param holder whose delegations are not recalled for it, and who holds what it changes from then
- *     on; 0 for nobody
- * @param alone the holder wants to write to the file that it makes or reports of, without telling
- *     of each write
+ * @param again whether this is a retry. An earlier attempt may still be in flight, and must have no
+ *     effect once this one is answered
+ * @param incarnation the number of the addressed {@link Incarnation}; no other one counts an open
+ *     for this attempt. 0 if not given
+ * @param untilMicros the deadline after which the change must not be applied, in microseconds since
+ *     1970 by the MRC's clock; 0 if not given
+ * @param durability the volume's setting as the client knows it. Only with {@link
+ *     MetadataDurability#INTERVAL} may the reply precede the sync
+ * @param holder the delegation holder that makes the change. Its delegations are not recalled, and
+ *     it gets delegations for the changed items; 0 for none
+ * @param alone whether the holder wants an exclusive delegation for the created or reported file,
+ *     to write without reporting each write
  */
 public record Attempt(
     OperationId operation,
@@ -36,7 +36,7 @@ public record Attempt(
     sightings = List.copyOf(sightings);
   }
 
-  /** Of a client that does not say who it is. */
+  /** Creates an attempt without a requester. */
   public Attempt(
       OperationId operation,
       boolean again,
@@ -57,7 +57,10 @@ public record Attempt(
         List.of());
   }
 
-  /** The same for that one, as long as these names stay as they are. */
+  /**
+   * Returns a copy for the given requester that is valid only while the given entries are
+   * unchanged.
+   */
   public Attempt by(Requester who, List<Sighting> seen) {
     return new Attempt(
         operation,
@@ -71,7 +74,7 @@ public record Attempt(
         seen);
   }
 
-  /** Of a client without delegations. */
+  /** Creates an attempt of a client without delegations. */
   public Attempt(
       OperationId operation,
       boolean again,
@@ -81,7 +84,7 @@ public record Attempt(
     this(operation, again, incarnation, untilMicros, durability, 0, false);
   }
 
-  /** The same, of a holder. */
+  /** Returns a copy for a delegation holder. */
   public Attempt heldBy(long by, boolean wantsAlone) {
     return new Attempt(
         operation,
@@ -95,27 +98,27 @@ public record Attempt(
         sightings);
   }
 
-  /** Of a client that does not say by which durability it goes. */
+  /** Creates an attempt without a durability. */
   public Attempt(OperationId operation, boolean again, long incarnation, long untilMicros) {
     this(operation, again, incarnation, untilMicros, Optional.empty());
   }
 
-  /** Of a client that says no more. */
+  /** Creates an attempt without any optional field. */
   public Attempt(OperationId operation, boolean again) {
     this(operation, again, 0, 0);
   }
 
-  /** Whether it comes too late. */
+  /** Whether the deadline has passed. */
   public boolean isOver(Instant now) {
     return untilMicros != 0 && ChronoUnit.MICROS.between(Instant.EPOCH, now) > untilMicros;
   }
 
-  /** Whether another begin of the Volume is meant than that one. */
+  /** Whether the attempt addresses another incarnation of the Volume. */
   public boolean isForOther(Incarnation than) {
     return incarnation != 0 && incarnation != than.number();
   }
 
-  /** What there is to know when both have come: the client has asked more than once. */
+  /** Merges a further attempt of the same operation. The result counts as a retry. */
   public Attempt joinedBy(Attempt other) {
     return new Attempt(
         operation,

@@ -6,16 +6,15 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * What chmod, chown and utimens change; what is empty stays as it is. The change time is always
- * set.
+ * The changes of a chmod, chown or utimens. Empty components stay unchanged. The change time is
+ * always set.
  *
  * @param mode permission bits
- * @param clearPrivileges take set-user-id away, and set-group-id of what the group may execute
- * @param clearSetGid take set-group-id of a file away, whatever the group may: who asks is not in
- *     it
- * @param newFileReplicas of a directory: on how many OSDs the content of each file is kept that is
- *     made in it from now on, or in a directory that is; 1 to 7, 0 leaves it as it is. Understood
- *     from {@link io.troupe.actors.directory.Protocol#DIRECTORY_REPLICAS} on
+ * @param clearPrivileges clears setuid, and setgid if the file is group-executable
+ * @param clearSetGid clears a file's setgid unconditionally, because the caller is not in its group
+ * @param newFileReplicas for a directory, the replica count of files created in it from now on,
+ *     which new subdirectories inherit: 1 to 7, or 0 for no change. Supported from {@link
+ *     io.troupe.actors.directory.Protocol#DIRECTORY_REPLICAS} on
  */
 public record AttributeChange(
     OptionalInt mode,
@@ -40,7 +39,7 @@ public record AttributeChange(
           false,
           0);
 
-  /** A change by somebody who may keep the set-group-id of what the group does not execute. */
+  /** Creates a change by a caller who may keep setgid on a file that is not group-executable. */
   public AttributeChange(
       OptionalInt mode,
       OptionalInt uid,
@@ -52,7 +51,7 @@ public record AttributeChange(
     this(mode, uid, gid, atime, mtime, ctime, clearPrivileges, false, 0);
   }
 
-  /** A change that does not concern new files. */
+  /** Creates a change that leaves the replica count of new files unchanged. */
   public AttributeChange(
       OptionalInt mode,
       OptionalInt uid,
@@ -158,7 +157,7 @@ public record AttributeChange(
         mode, uid, gid, atime, mtime, ctime, clearPrivileges, clearSetGid, replicas);
   }
 
-  /** Whether it only notes that something was read. */
+  /** Whether the change only updates the access time after a read. */
   public boolean isOfReader() {
     return atime.isPresent()
         && ctime.isPresent()

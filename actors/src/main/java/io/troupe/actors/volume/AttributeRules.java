@@ -7,11 +7,11 @@ import io.troupe.actors.fs.FileType;
 import java.util.Optional;
 
 /**
- * What changes make of attributes. An MRC goes by it, and so does a gateway that answers before the
- * MRC has heard of a change: both come to the same.
+ * Computes the attributes that result from each change. MRCs and gateways with metadata write-back
+ * share these rules, so both get the same result.
  */
 public final class AttributeRules {
-  /** As ext4 has it. */
+  /** The same limit as in ext4. */
   public static final int MAX_LINKS = 65_000;
 
   /** PATH_MAX of {@code limits.h} less the final NUL. */
@@ -23,21 +23,21 @@ public final class AttributeRules {
 
   private AttributeRules() {}
 
-  /** The group of what somebody makes in a directory. */
+  /** Returns the group of an inode that the caller creates in a directory. */
   public static int groupOfNew(Attributes directory, Caller caller) {
     return (directory.mode() & SET_GID) != 0 ? directory.gid() : caller.gid();
   }
 
-  /** Set-group-id of a directory is that of those made in it, too. */
+  /** Returns the mode of a new subdirectory, which inherits its parent's setgid bit. */
   public static int modeOfSubdirectory(Attributes directory, int mode) {
     return mode | (directory.mode() & SET_GID);
   }
 
   /**
-   * Of a new inode with one name.
+   * Returns the attributes of a new inode with one name.
    *
-   * @param mode with its type
-   * @param sizeBytes of a symlink's target
+   * @param mode includes the file type
+   * @param sizeBytes the length of a symlink's target
    */
   public static Attributes made(
       Attributes directory,
@@ -64,23 +64,23 @@ public final class AttributeRules {
         directory.trees());
   }
 
-  /** Something about the inode itself has changed, perhaps its number of names. */
+  /** Updates an inode's ctime, and adjusts its link count. */
   public static Attributes linked(Attributes a, int change, FileTime now) {
     return a.withLinks(a.nlink() + change).withTimes(a.atime(), a.mtime(), now);
   }
 
-  /** Of a directory whose entries have changed. */
+  /** Updates the times and link count of a directory whose entries have changed. */
   public static Attributes touched(Attributes a, int linkChange, FileTime now) {
     return a.withLinks(a.nlink() + linkChange).withTimes(a.atime(), now, now);
   }
 
-  /** Without set-user-id, and without set-group-id where the group may execute; files alone. */
+  /** Clears setuid, and setgid if the file is group-executable. Directories are unchanged. */
   public static Attributes withoutPrivileges(Attributes a) {
     int taken = (a.mode() & GROUP_EXECUTE) != 0 ? SET_UID | SET_GID : SET_UID;
     return a.isDirectory() ? a : a.withMode(a.mode() & ~taken);
   }
 
-  /** After chmod, chown or utimens. */
+  /** Applies a chmod, chown or utimens. */
   public static Attributes changed(Attributes a, AttributeChange change, FileTime now) {
     int mode = (change.clearPrivileges() ? withoutPrivileges(a) : a).mode();
     if (change.clearSetGid() && !a.isDirectory()) {
@@ -89,7 +89,7 @@ public final class AttributeRules {
     if (change.mode().isPresent()) {
       mode = (mode & FileType.MASK) | (change.mode().getAsInt() & FileType.PERMISSION_MASK);
     }
-    // One that is given, as by who only notes an access, takes no later change back.
+    // An explicit ctime, as in an atime update, must not undo a later change.
     FileTime ctime =
         change.ctime().map(t -> t.compareTo(a.ctime()) < 0 ? a.ctime() : t).orElse(now);
     return a.withMode(mode)
@@ -98,17 +98,17 @@ public final class AttributeRules {
   }
 
   /**
-   * After a writer has told how far the file reaches in its current truncate epoch. Who copies what
-   * has changed must see each write by one of both times, in whatever order writes are told, and by
-   * whichever clock they were made.
+   * Applies a writer's size report of the current truncate epoch. Each write must change mtime or
+   * ctime, whatever the order of reports and the writers' clocks, so that incremental backups see
+   * it.
    *
-   * @param mtime when it wrote; empty where the file's time was set since
+   * @param mtime the time of the write; empty if the file's time was set explicitly since
    */
   public static Attributes reported(
       Attributes a, long sizeBytes, Optional<FileTime> mtime, FileTime now) {
     Attributes grown = a.withSize(Math.max(a.sizeBytes(), sizeBytes), a.truncateEpoch());
-    // A size alone is reported only where it grows, with the time that its client knows. All
-    // else is a write, though its time be that of another one, or left out.
+    // A size-only report always grows the file, and repeats the mtime that the client knows. Any
+    // other report is a write, even if its time is unchanged or omitted.
     if (sizeBytes > a.sizeBytes() && mtime.filter(t -> !t.equals(a.mtime())).isEmpty()) {
       return grown;
     }
@@ -121,8 +121,8 @@ public final class AttributeRules {
   }
 
   /**
-   * Several clients write, and each tells of it when it comes to that: the last write counts. A
-   * time that was set by hand may lie ahead, and any write comes after it.
+   * Whether a later write has already been reported, as clients report in any order. An explicitly
+   * set mtime may be in the future, and any write replaces it.
    */
   private static boolean isOverwritten(Attributes a, FileTime written, FileTime now) {
     return written.compareTo(a.mtime()) < 0

@@ -1,8 +1,8 @@
 package io.troupe.actors.volume;
 
 /**
- * A file that is there now.
+ * The result of a create.
  *
- * @param created false where the file was there already and {@code exclusive} was not asked for
+ * @param created false if the file existed and {@code exclusive} was not requested
  */
 public record CreatedFile(FileDescription file, boolean created) {}

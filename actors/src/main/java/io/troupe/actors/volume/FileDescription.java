@@ -6,14 +6,14 @@ import io.troupe.actors.serialization.Added;
 import java.util.Optional;
 
 /**
- * An inode with where its content lies.
+ * An inode's attributes and the location of its data.
  *
  * @param xlocs empty for anything but a regular file
- * @param pendingCut where the OSDs have to cut, as long as some may still hold what lies behind
- * @param newFileReplicas of a directory: on how many OSDs files are kept that are made in it; 0: as
- *     the volume has it
- * @param hasNoOtherOpener no client except the asking one has the file open; set only in the answer
- *     to a holder's {@link VolumeCommand.Describe}
+ * @param pendingCut present while some OSD may still have data that a truncate has discarded
+ * @param newFileReplicas for a directory, the replica count of new files; 0 for the volume's
+ *     default
+ * @param hasNoOtherOpener whether only the requesting client has the file open; set only in the
+ *     reply to a holder's {@link VolumeCommand.Describe}
  */
 public record FileDescription(
     Attributes attributes,
@@ -21,7 +21,7 @@ public record FileDescription(
     Optional<PendingCut> pendingCut,
     @Added int newFileReplicas,
     @Added boolean hasNoOtherOpener) {
-  /** Without information on opens. */
+  /** Creates a description without information on opens. */
   public FileDescription(
       Attributes attributes,
       Optional<XLocSet> xlocs,
@@ -30,7 +30,7 @@ public record FileDescription(
     this(attributes, xlocs, pendingCut, newFileReplicas, false);
   }
 
-  /** Of anything but a directory, or of one that leaves that to the volume. */
+  /** Describes a non-directory, or a directory that uses the volume's replica count. */
   public FileDescription(
       Attributes attributes, Optional<XLocSet> xlocs, Optional<PendingCut> pendingCut) {
     this(attributes, xlocs, pendingCut, 0);

@@ -3,9 +3,9 @@ package io.troupe.actors.volume;
 import java.util.List;
 
 /**
- * Some files of a partition that somebody looked for.
+ * A page of results from a scan of a partition's files.
  *
- * @param lastLooked the inode up to which they were looked for
- * @param isLast there are no more behind that
+ * @param lastLooked the last inode that was scanned
+ * @param isLast whether the scan is complete
  */
 public record FilesFound(List<Long> inodes, long lastLooked, boolean isLast) {}

@@ -6,12 +6,12 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * One begin of a Volume to serve, from which on it knows by itself who has what open. It is the
- * same whenever it is told.
+ * One period of service of a Volume entity, during which it tracks open files in memory. Equality
+ * ignores the timestamp.
  *
- * @param number drawn anew for each, since epochs may stay the same; not 0
- * @param toldMicros what the clock of the MRC showed then, in microseconds since 1970; 0 where it
- *     does not say
+ * @param number random for each incarnation, since the epoch may stay the same; not 0
+ * @param toldMicros the MRC's clock when it sent this value, in microseconds since 1970; 0 if not
+ *     given
  */
 public record Incarnation(Epoch epoch, long number, @Added long toldMicros) {
   public Incarnation(Epoch epoch, long number) {
@@ -22,7 +22,7 @@ public record Incarnation(Epoch epoch, long number, @Added long toldMicros) {
     return new Incarnation(epoch, number, ChronoUnit.MICROS.between(Instant.EPOCH, now));
   }
 
-  /** By that clock. */
+  /** Returns the timestamp, by the MRC's clock. */
   public Instant toldAt() {
     return Instant.EPOCH.plus(toldMicros, ChronoUnit.MICROS);
   }

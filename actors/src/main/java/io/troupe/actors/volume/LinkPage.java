@@ -12,7 +12,7 @@ public record LinkPage(List<Link> links, long directory, long cookie, boolean la
   /** The position before the first entry. */
   public static final LinkPage START = new LinkPage(List.of(), 0, 0, false);
 
-  /** A directory has a name for an inode. */
+  /** An entry in a directory that refers to an inode. */
   public record Link(long directory, long inode) {}
 
   public LinkPage {

@@ -4,24 +4,26 @@ import com.typesafe.config.Config;
 import java.time.Duration;
 import java.util.Optional;
 
-/** When a change of metadata is on the disk, {@code troupe.mrc.durability}. */
+/** Determines when a metadata change is synced to disk; see {@code troupe.mrc.durability}. */
 public enum MetadataDurability {
   /** Before it is acknowledged. */
   ALWAYS,
   /**
-   * Within {@code troupe.mrc.sync-interval}, or before who asks for it is answered. Acknowledged
-   * changes are with the operating system: the end of the process takes none of them.
+   * Within {@code troupe.mrc.sync-interval}, or before the reply to an explicit sync. Acknowledged
+   * changes have been written to the operating system, so they survive a process crash.
    */
   INTERVAL;
 
   private static final Duration SHORTEST = Duration.ofMillis(10);
 
-  /** With it, a partition makes fewer files in an interval than it passes over numbers. */
+  /**
+   * Ensures that a partition creates fewer files per interval than the inode numbers that it skips.
+   */
   private static final Duration LONGEST = Duration.ofMinutes(1);
 
   /**
-   * Reads {@code troupe.mrc.durability}, for volumes that have none of their own: those made up to
-   * commit 1ef71b5.
+   * Reads {@code troupe.mrc.durability} for volumes without a setting of their own, which release
+   * 0.1 created.
    *
    * @param mrc the section {@code troupe.mrc}
    * @throws IllegalArgumentException for anything but "auto", "always" and "interval"
@@ -30,7 +32,7 @@ public enum MetadataDurability {
     return wanted(mrc).orElse(ALWAYS);
   }
 
-  /** The same for a new volume. */
+  /** Reads {@code troupe.mrc.durability} for a new volume. */
   public static MetadataDurability ofNew(Config mrc) {
     return wanted(mrc).orElse(INTERVAL);
   }
@@ -51,7 +53,7 @@ public enum MetadataDurability {
    * Reads {@code troupe.mrc.sync-interval}.
    *
    * @param mrc the section {@code troupe.mrc}
-   * @throws IllegalArgumentException where it is not 10 ms to 1 min
+   * @throws IllegalArgumentException unless it is 10 ms to 1 min
    */
   public static Duration syncInterval(Config mrc) {
     Duration interval = mrc.getDuration("sync-interval");

@@ -4,11 +4,11 @@ import io.troupe.actors.fs.Name;
 import java.util.Optional;
 
 /**
- * How far the search for a name of an inode has come in one partition.
+ * The progress of a reverse lookup of an inode's name in one partition.
  *
- * @param name in that directory, where one was found
- * @param directory where to go on, maybe in another partition, if not
- * @param cookie up to which that directory was looked through
- * @param isLast the partition has no more names
+ * @param name the name in {@code directory}, if one was found
+ * @param directory otherwise the directory in which to continue, possibly in another partition
+ * @param cookie the position up to which that directory was scanned
+ * @param isLast whether the partition has no more entries
  */
 public record NameFound(Optional<Name> name, long directory, long cookie, boolean isLast) {}

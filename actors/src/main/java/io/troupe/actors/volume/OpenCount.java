@@ -3,20 +3,20 @@ package io.troupe.actors.volume;
 import io.troupe.actors.serialization.Added;
 
 /**
- * How often a session has a file open.
+ * The number of a session's opens of a file.
  *
  * @param opens at least 1
- * @param locks whether it tells whose the locks of the file are, as {@link
- *     VolumeCommand.ClaimLocks} has it, and may have some
- * @param shares whether it leaves that to the Volume where others want some
+ * @param locks whether the session manages the file's locks locally, as after {@link
+ *     VolumeCommand.ClaimLocks}, and may hold some
+ * @param shares whether it hands lock management to the Volume when other clients request locks
  */
 public record OpenCount(long inode, int opens, boolean locks, @Added boolean shares) {
-  /** Of a client of this version. */
+  /** Creates the count of a client that supports locks across clients. */
   public OpenCount(long inode, int opens, boolean locks) {
     this(inode, opens, locks, locks);
   }
 
-  /** Without locks. */
+  /** Creates a count without locks. */
   public OpenCount(long inode, int opens) {
     this(inode, opens, false);
   }

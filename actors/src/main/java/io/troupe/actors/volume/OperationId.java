@@ -3,16 +3,15 @@ package io.troupe.actors.volume;
 import java.util.UUID;
 
 /**
- * Names one change that a client wants, over all its attempts. A client uses some places, each for
- * one change at a time; who carries changes out remembers the last one of each place, which is why
- * what there is to remember does not grow.
+ * Identifies one change request across its retries. A client has slots that each hold one request
+ * at a time. The server remembers only the last result of each slot, which bounds its state.
  *
- * @param client one life of one client, drawn at random
+ * @param client a random id for one run of a client
  * @param place 0..{@link #PLACES} - 1
- * @param number from 1 on, growing with each change of that place
+ * @param number the sequence number within the slot, starting at 1
  */
 public record OperationId(UUID client, int place, long number) {
-  /** Changes that a client may have under way. */
+  /** The maximum number of changes that a client may have in flight. */
   public static final int PLACES = 1 << 16;
 
   public OperationId {

@@ -1,8 +1,9 @@
 package io.troupe.actors.volume;
 
 /**
- * A truncate that has not reached all OSDs yet. Its size is its own: the file may have grown since.
+ * A truncate that has not reached all OSDs yet. It has its own size, because the file may have
+ * grown since.
  *
- * @param sizeBytes where to cut, of the whole file
+ * @param sizeBytes the file offset from which data is discarded
  */
 public record PendingCut(int truncateEpoch, long sizeBytes) {}

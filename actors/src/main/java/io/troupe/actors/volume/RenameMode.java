@@ -6,20 +6,20 @@ public enum RenameMode {
   NO_REPLACE,
   EXCHANGE,
   /**
-   * As {@link #REPLACE}, and in the old place stands a character device 0:0, which overlayfs takes
-   * for a name that was removed. From {@link io.troupe.actors.directory.Protocol#WHITEOUTS} on;
-   * EXDEV where several partitions are concerned.
+   * Like {@link #REPLACE}, but leaves a character device 0:0 under the old name, which overlayfs
+   * treats as a deleted entry. Supported from {@link io.troupe.actors.directory.Protocol#WHITEOUTS}
+   * on; EXDEV across partitions.
    */
   WHITEOUT,
-  /** As {@link #NO_REPLACE}, with the same. */
+  /** Like {@link #NO_REPLACE}, but leaves a whiteout. */
   NO_REPLACE_WHITEOUT;
 
-  /** Whether the new name must be free. */
+  /** Whether the new name must not exist. */
   public boolean wantsFreeName() {
     return this == NO_REPLACE || this == NO_REPLACE_WHITEOUT;
   }
 
-  /** Whether what has the new name may go. */
+  /** Whether an existing target may be replaced. */
   public boolean mayReplace() {
     return this == REPLACE || this == WHITEOUT;
   }

@@ -5,12 +5,12 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
 
 /**
- * What a name led to when a change was allowed, which holds for nothing else.
+ * A precondition of an authorized change: a name must still refer to the inode that was checked.
  *
- * @param inode 0 for a name that was free
+ * @param inode 0 if the name did not exist
  */
 public record Sighting(long directory, Name name, long inode) {
-  /** The answer where one does not hold any more. */
+  /** Returns the error for a failed precondition. */
   public static <T> Result<T> outdated() {
     return Result.failed(Errno.EAGAIN, "a name has changed since that was allowed");
   }

@@ -46,44 +46,43 @@ import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * What a Volume entity, the single writer of one partition's namespace, is asked. An acknowledged
- * change is durable, as {@link MetadataDurability} has it; a failed one changed nothing. Errors are
- * those of the system call of the same name, see section 2 of the manual. Permissions are the
- * caller's to check (the kernel does with {@code default_permissions}).
+ * Messages to a Volume entity, the single writer of one partition's namespace. An acknowledged
+ * change is durable as defined by {@link MetadataDurability}; a failed one changed nothing. Errors
+ * are those of the system call of the same name. The caller must check permissions, as the kernel
+ * does with {@code default_permissions}.
  */
 public sealed interface VolumeCommand {
 
-  /** What is answered, in the end. */
+  /** A command that gets a reply. */
   sealed interface Asked extends VolumeCommand, Refusable {}
 
-  // ---- life of a volume
+  // ---- volume lifecycle
 
   /**
-   * Makes the root directory of a new volume. Repeated on an existing one it changes nothing; EBUSY
-   * on one that is being removed.
+   * Creates the root directory of a new volume. Idempotent; EBUSY if the volume is being removed.
    */
   record Initialize(VolumePolicy policy, ActorRef<Result<Done>> replyTo) implements Asked {}
 
-  /**
-   * Removes everything in the volume, content included; done once nothing of it is left to remove.
-   */
+  /** Removes all metadata and data of the volume, and replies when nothing is left. */
   record Destroy(ActorRef<Result<Done>> replyTo) implements Asked {}
 
   // ---- reads
 
-  /** What changes nothing and is answered from the records. */
+  /** A read-only request that is served from the stored records. */
   sealed interface Read extends Asked {}
 
-  /** Names "." and ".." are understood. */
+  /** Looks up a name, which may be "." or "..". */
   record Lookup(long parent, Name name, ActorRef<Result<Attributes>> replyTo) implements Read {}
 
   record GetAttributes(long inode, ActorRef<Result<Attributes>> replyTo) implements Read {}
 
-  /** Attributes with the xloc set of a regular file. */
+  /** Gets the attributes, and the xloc set of a regular file. */
   record Describe(long inode, ActorRef<Result<FileDescription>> replyTo) implements Read {}
 
   /**
-   * @param afterCookie 0 from the start, else the cookie of the last entry seen
+   * Reads a page of a directory.
+   *
+   * @param afterCookie 0 to start, otherwise the cookie of the last entry seen
    * @param maxEntries 1..4096
    */
   record ReadDirectory(
@@ -99,12 +98,12 @@ public sealed interface VolumeCommand {
   record GetUsage(ActorRef<Result<VolumeUsage>> replyTo) implements Read {}
 
   /**
-   * Attributes of what an entry in another partition leads to. EAGAIN where it is not there: the
-   * entry has changed since.
+   * Gets the attributes of an inode whose entry is in another partition. EAGAIN if the inode does
+   * not exist, which means that the entry has changed.
    */
   record Follow(long inode, ActorRef<Result<Attributes>> replyTo) implements Read {}
 
-  /** As {@link Follow}, of several; those that are not there are left out. */
+  /** Like {@link Follow} for several inodes. Missing ones are omitted. */
   record FollowAll(List<Long> inodes, ActorRef<Result<List<Attributes>>> replyTo) implements Read {
     public FollowAll {
       inodes = List.copyOf(inodes);
@@ -112,9 +111,9 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * For a gate; it waits for no delegation.
+   * Gets the data for a gate's permission check, without waiting for any recall.
    *
-   * @param name in the inode, or {@link Name#NONE}
+   * @param name an entry of the inode to look up, or {@link Name#NONE}
    */
   record GetProtection(long inode, Name name, ActorRef<Result<Protection>> replyTo)
       implements Read {}
@@ -126,28 +125,28 @@ public sealed interface VolumeCommand {
   record GetReservation(long inode, String grant, ActorRef<Result<Reserved>> replyTo)
       implements Read {}
 
-  /** This partition's part of these accounts. */
+  /** Gets this partition's share of the given accounts. */
   record GetQuotas(List<Account> accounts, ActorRef<Result<List<Quota>>> replyTo) implements Read {
     public GetQuotas {
       accounts = List.copyOf(accounts);
     }
   }
 
-  /** The same of some that it knows, behind one; none at the end. */
+  /** Lists a page of this partition's accounts after the given one; empty at the end. */
   record ListQuotas(Optional<Account> after, ActorRef<Result<List<Quota>>> replyTo)
       implements Read {}
 
-  /** Some entries of the audit log, from a number on. */
+  /** Reads a page of the audit log, starting at a sequence number. */
   record ReadAudit(long from, ActorRef<Result<AuditPage>> replyTo) implements Read {}
 
-  // ---- trees, quotas and the audit log
+  // ---- subtrees, quotas and the audit log
 
   /**
-   * Has inodes of this partition count in a tree from now on; those that are gone are passed over.
-   * Answered with how many did not before. E2BIG for one that lies in too many.
+   * Adds inodes of this partition to a subtree, skipping deleted ones. The reply is the number of
+   * newly added inodes. E2BIG if an inode would be in too many subtrees.
    *
-   * @param tree the root directory for none
-   * @param parent the directory in which they were found, which files note that do not know theirs
+   * @param tree the subtree's root; the volume's root directory for none
+   * @param parent the directory that contains them; files without a recorded parent store it
    * @param inodes at most {@link #MAX_ENCLOSED}
    */
   record Enclose(long tree, long parent, List<Long> inodes, ActorRef<Result<Integer>> replyTo)
@@ -185,21 +184,21 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * To each partition, the first one last. Answered with whether all of its inodes are counted; to
-   * be asked again until they are.
+   * Sets a limit. It is sent to every partition, to the first one last. The reply says whether the
+   * partition has counted all its inodes; the caller repeats the request until it has.
    */
   record SetQuota(Account account, Amount limit, ActorRef<Result<Boolean>> replyTo)
       implements Asked {}
 
-  /** A client that writes to a file, and the number of its message. */
+  /** Identifies a client that writes to a file, with the sequence number of its message. */
   record Writer(long inode, long id, long number) {}
 
   /**
-   * Asks for room to make a file so long. EDQUOT; EBUSY where vouchers of others have room that may
-   * come back.
+   * Requests a voucher for extending a file to the given length. Fails with EDQUOT, or with EBUSY
+   * if other vouchers hold quota that may be returned.
    *
-   * @param writer of whose messages that with the highest number counts
-   * @param spareBytes more, as far as there is plenty
+   * @param writer only its message with the highest number counts
+   * @param spareBytes extra bytes, granted if quota is plentiful
    * @param preallocates charges the file for that length until it is truncated or deleted, as for
    *     FALLOC_FL_KEEP_SIZE. Before protocol 18 the request gets an ordinary voucher
    */
@@ -216,17 +215,17 @@ public sealed interface VolumeCommand {
     }
   }
 
-  /** The writer needs its voucher no further than that. */
+  /** Returns the part of a voucher beyond the given offset. */
   record ReturnVoucher(Writer writer, long reachBytes, ActorRef<Result<Done>> replyTo)
       implements Asked {}
 
   /**
-   * Asks for an <i>allowance</i>: quota that counts as taken until deferred changes of the holder
-   * use it or the holder returns it. The answer is all of {@code wanted}, or {@link Amount#NONE}
-   * near a limit. Repeating the request grants no more.
+   * Requests an <i>allowance</i>: quota that stays reserved until the holder's deferred changes use
+   * it or the holder returns it. The reply is all of {@code wanted}, or {@link Amount#NONE} near a
+   * limit. A retry grants nothing more.
    *
-   * @param number grows with each request of the holder
-   * @param inode a writable inode in the scope's trees, which a gate checks
+   * @param number increases with each request of the holder
+   * @param inode a writable inode in the scope's subtrees, which a gate checks
    */
   record Allow(
       long holder,
@@ -240,14 +239,18 @@ public sealed interface VolumeCommand {
   /** How long a holder may draw on an allowance, counted from its request. */
   Duration ALLOWANCE_VALIDITY = Duration.ofSeconds(1);
 
-  /** Frees the rest of the holder's allowances up to that number. The MRC has all their uses. */
+  /**
+   * Releases the unused part of the holder's allowances up to that number. The holder must have
+   * flushed all changes that used them.
+   */
   record ReturnAllowances(long holder, long upTo, ActorRef<Result<Done>> replyTo)
       implements Asked {}
 
   /**
-   * To the first partition, from one that lacks room. Repeated, it lends no more.
+   * Requests quota from the first partition. Idempotent.
    *
-   * @param needed in all, with what its inodes take; 0 of what it does not lack
+   * @param needed the total that the sender needs, including its usage; 0 in a component that
+   *     suffices
    * @param returned see {@link Returned#total}
    */
   record Borrow(
@@ -259,27 +262,27 @@ public sealed interface VolumeCommand {
       implements Asked {}
 
   /**
-   * From the first partition: all room that is not taken is to be returned.
+   * The first partition's request to return all unused quota.
    *
    * @param lent see {@link Lent#total}
    */
   record Collect(Account account, Amount lent, ActorRef<Result<Returned>> replyTo)
       implements Asked {}
 
-  /** Adds to the audit log, where the volume has one, what changes nothing. */
+  /** Records an event that changes nothing in the audit log, if the volume has one. */
   record Audit(AuditEntry entry, ActorRef<Result<Done>> replyTo) implements Asked {}
 
-  // ---- of any node that keeps the partition
+  // ---- requests to any member of the partition
 
-  /** What is answered by the master and by the others. */
+  /** A request that followers answer as well as the master. */
   sealed interface OfMember extends Asked {}
 
   /**
-   * A read that may miss what was changed last. EAGAIN where the node does not know whether its
-   * records are new enough.
+   * A read with bounded staleness. EAGAIN if the node cannot confirm that its state is recent
+   * enough.
    *
-   * @param maxAge everything has to be there that was acknowledged so long before the question
-   *     arrived; {@link #ANY_AGE} asks for what there is
+   * @param maxAge the read must reflect all changes acknowledged at least this long before it
+   *     arrived; {@link #ANY_AGE} accepts any state
    */
   record Relaxed(Duration maxAge, Read read) implements OfMember {
     public static final Duration ANY_AGE = Duration.ofDays(100_000);
@@ -291,14 +294,17 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Asked of the master by the others: up to where its log is applied. Whoever has that, too, has
-   * all that was acknowledged before the question.
+   * A follower's request for the master's applied log position, like Raft's ReadIndex. At that
+   * position a member has all changes acknowledged before the request.
    */
   record GetPosition(ActorRef<Result<Long>> replyTo) implements OfMember {}
 
   // ---- delegations
 
-  /** Who asks holds what the answer shows of this partition from then on, if it has a term. */
+  /**
+   * A read that also grants delegations for this partition's items in the reply, if the holder has
+   * a delegation lease.
+   */
   record Held(long holder, Read read) implements Asked {
     @Override
     public ActorRef<? extends Result<?>> replyTo() {
@@ -307,17 +313,17 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Begins a holder's term or makes it longer, and answers recalls.
+   * Starts or renews a holder's delegation lease, and acknowledges recalls.
    *
-   * @param holder names one mount, in all partitions; not 0
-   * @param number larger with each that the holder sends
-   * @param session gets the recalls
-   * @param most so many delegations it has room for
-   * @param heard numbers of {@link Recall}s
-   * @param done likewise
-   * @param handsOver it is at work on a recall: what it has deferred is on its way
-   * @param releasedClaims it no longer uses the {@link Claim}s up to this number, and has flushed
-   *     all changes that it made under them; 0 for none
+   * @param holder identifies one mount in all partitions; not 0
+   * @param number increases with each renewal
+   * @param session receives the recalls
+   * @param most how many delegations the holder can cache
+   * @param heard the numbers of the acknowledged {@link Recall}s
+   * @param done the numbers of the completed recalls
+   * @param handsOver whether the holder is flushing its backlog for a recall
+   * @param releasedClaims the holder no longer uses the {@link Claim}s up to this number, and has
+   *     flushed all changes that it made under them; 0 for none
    */
   record RenewTerm(
       long holder,
@@ -335,7 +341,7 @@ public sealed interface VolumeCommand {
       done = List.copyOf(done);
     }
 
-    /** Releases no claims. */
+    /** Creates a renewal that releases no exclusive delegations. */
     public RenewTerm(
         long holder,
         long number,
@@ -350,24 +356,25 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * The holder has nothing any more, and nobody is to wait for it.
+   * Ends a holder's lease and returns all its delegations, so that no recall waits for it.
    *
-   * @param number as in {@link RenewTerm}: behind a larger one it does nothing
+   * @param number as in {@link RenewTerm}; the request is ignored after a higher number
    */
   record EndTerm(long holder, long number, ActorRef<Result<Done>> replyTo) implements Asked {
     /**
-     * The number with which a process that has replayed the holder's backlog releases its claims.
-     * The term runs out by itself, because the holder's kernel may still have caches.
+     * The number with which a process that has replayed the holder's backlog releases its exclusive
+     * delegations. The lease is left to expire, because the holder's kernel may still have caches.
      */
     public static final long CLAIMS_ONLY = Long.MIN_VALUE;
   }
 
   /**
-   * Asks to hold inodes alone, of a directory with all its names: whoever else reads or changes
-   * them has the holder hand over first. It gets those that nobody else holds anything of.
+   * Requests exclusive delegations for inodes, which for a directory cover all its entries. Another
+   * client's access then makes the holder flush first. Only inodes without other holders are
+   * granted.
    *
    * @param inodes at most {@link #MAX_CLAIMED}
-   * @param number larger with each that the holder sends; 0 from older clients
+   * @param number increases with each such request of the holder; 0 from older clients
    */
   record Claim(
       long holder, List<Long> inodes, ActorRef<Result<Claimed>> replyTo, @Added long number)
@@ -380,9 +387,9 @@ public sealed interface VolumeCommand {
   int MAX_CLAIMED = 1_024;
 
   /**
-   * Asks for numbers of future inodes, and where their content goes.
+   * Reserves inode numbers and data placements for future files.
    *
-   * @param usesAllowances false of a client that does not know of the volume's quotas, if any
+   * @param usesAllowances false if the client is not aware of the volume's quotas, if any
    * @param previous the last number of the client's previous reservation; 0 for none
    * @param grant set by a gate for a restricted key, which may use only numbers reserved with it
    */
@@ -398,11 +405,11 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Changes that a holder has answered by itself, to be carried out in this order, each once. It is
-   * taken by a full disk, too, and waits for no recall that it causes.
+   * Flushes a batch of a holder's backlog. The changes are applied in order, exactly once. The
+   * batch is accepted even on a full disk, and does not wait for the recalls that it causes.
    *
-   * @param first the number of the first; those of a holder count from 1 in each partition
-   * @param opens files among those that it makes which the session has open
+   * @param first the sequence number of the first change; a holder counts from 1 in each partition
+   * @param opens the files created by the batch that the session has open
    * @param restriction set by a gate for a restricted key
    */
   record HandOver(
@@ -430,25 +437,25 @@ public sealed interface VolumeCommand {
     }
   }
 
-  /** Changes in one {@link HandOver}: some milliseconds of an MRC. */
+  /** The maximum number of changes in one {@link HandOver}: a few milliseconds of MRC time. */
   int MAX_HANDED_OVER = 256;
 
-  // ---- who watches
+  // ---- change notifications
 
   /**
-   * Asks what has changed. From the first such question on the partition keeps its latest notices,
-   * until nobody has asked for a week.
+   * Polls for change notifications. From the first request on, the partition retains its latest
+   * notifications, until no request has come for a week.
    *
-   * @param from {@link Notices#next}; 0 for what comes from now on
-   * @param waits for half a second, where there is nothing yet
+   * @param from {@link Notices#next}; 0 for future changes only
+   * @param waits whether to wait up to half a second if there are none yet
    */
   record Watch(long from, boolean waits, ActorRef<Result<Notices>> replyTo) implements Asked {}
 
   // ---- open files
 
   /**
-   * Opens a regular file: as {@link Describe}, and the session is counted as having it open. A cut
-   * may be pending: who reads behind it, or writes, has it finished first.
+   * Opens a regular file: like {@link Describe}, and counts an open for the session. If a truncate
+   * is pending, the client must complete it before it writes, or reads beyond the new size.
    */
   record OpenFile(
       long inode, ActorRef<SessionEvent> session, ActorRef<Result<FileDescription>> replyTo)
@@ -467,7 +474,7 @@ public sealed interface VolumeCommand {
       ActorRef<SessionEvent> session,
       ActorRef<Result<List<FileDescription>>> replyTo)
       implements Repeatable {
-    /** About a millisecond of the MRC. */
+    /** About a millisecond of MRC time. */
     public static final int MAX = 64;
 
     public OpenFiles {
@@ -476,11 +483,11 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Takes opens of the session back, one for each time that an inode is named. They may come late,
-   * which delays the end of files without a name. Repeated under its number until it is answered,
-   * it takes them back once. ESTALE where the Volume has begun anew since.
+   * Releases one open of the session for each occurrence of an inode. Closes may be reported late,
+   * which delays the deletion of unlinked files. Retries with the same number apply once. ESTALE if
+   * the Volume has restarted.
    *
-   * @param number from 1 on; of those under way the largest is less than 64 above the smallest
+   * @param number starts at 1; the numbers in flight differ by less than 64
    */
   record CloseFiles(
       Incarnation incarnation,
@@ -495,18 +502,17 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Which begin of the Volume answers, and what its clock shows. Who has what open it has in
-   * memory: a session that sees another incarnation than before tells anew, by {@link Reopen}.
+   * Gets the Volume's incarnation and time. Open files are tracked in memory, so a session that
+   * sees a new incarnation reports its opens again with {@link Reopen}.
    */
   record GetIncarnation(ActorRef<Result<Incarnation>> replyTo) implements Asked {}
 
   /**
-   * What the session has open, as far as it fits: each inode counts at least so often as is told
-   * here. ESTALE where the Volume has begun anew since.
+   * Reports a batch of the session's open files. Each count is raised to at least the reported
+   * value. ESTALE if the Volume has restarted.
    *
-   * @param round larger with each that the session tells; one that comes behind a larger one is too
-   *     old to count
-   * @param files at most {@link #MAX_REOPENED}; an inode whose close is under way is told later
+   * @param round increases with each report; a report is ignored after a higher round
+   * @param files at most {@link #MAX_REOPENED}; an inode with a close in flight is reported later
    * @param epoch as in {@link ClaimLocks}
    */
   record Reopen(
@@ -532,13 +538,13 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Begins or renews a durable session, and attaches it to an actor. What an earlier actor or
-   * Volume had of it stays reserved until the client has reported its state. Since {@code
-   * Protocol.RESILIENCE}.
+   * Starts or renews a durable session, and attaches it to an actor. Its opens and locks from an
+   * earlier actor or Volume stay reserved until the client has reported its state. Since protocol
+   * 18.
    *
    * @param host set by a client inside a node
    * @param verify files on which the client may have locks; at most {@link #MAX_REOPENED}
-   * @param reportedEpoch in which the client has reported all its opens and locks, or 0
+   * @param reportedEpoch the epoch in which the client has reported all its opens and locks, or 0
    */
   record RenewSession(
       UUID id,
@@ -561,12 +567,12 @@ public sealed interface VolumeCommand {
   record EndSession(String session, ActorRef<Result<Done>> replyTo) implements Asked {}
 
   /**
-   * From now on this session alone tells whose the locks of a file are, until it has given its last
-   * open of the file back. ENOLCK where another one does, or where the file's entity counts its
-   * opens; EAGAIN while others may still tell what they have since the Volume began.
+   * Delegates the management of a file's locks to this session, until its last close of the file.
+   * ENOLCK if another session manages them, or if the File entity tracks the opens. EAGAIN during
+   * the grace period in which other sessions may still report their state.
    *
    * @param shares see {@link OpenCount}
-   * @param number as in {@link TellLocks}: what was told before counts no more
+   * @param number as in {@link TellLocks}; earlier reports become void
    * @param epoch {@link SessionLease#epoch}, or 0 without a durable session; EAGAIN if outdated
    */
   record ClaimLocks(
@@ -588,14 +594,13 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * All locks that a session has of a file which others lock, too, and all that it wants. Who has
-   * told something of a file decides no more by itself whose its locks are, as after {@link
-   * ClaimLocks}. ENOLCK and EAGAIN as there; ESTALE where the Volume has begun anew since.
+   * Reports all held and requested locks of a session on a file that other clients also lock. This
+   * ends the local lock management of {@link ClaimLocks}. ENOLCK and EAGAIN are as described there;
+   * ESTALE if the Volume has restarted.
    *
-   * @param number grows with each that the session tells, of whatever file: ESTALE for one that
-   *     comes behind a larger one
-   * @param held at most three times {@link #MAX_LOCKS}: one that was granted may have made three of
-   *     one
+   * @param number increases with each report of the session, across files; ESTALE after a higher
+   *     number
+   * @param held at most three times {@link #MAX_LOCKS}, since a grant can split one lock into three
    * @param wishes at most {@link #MAX_LOCKS}
    * @param epoch as in {@link ClaimLocks}
    */
@@ -626,31 +631,30 @@ public sealed interface VolumeCommand {
     }
   }
 
-  /** The first lock in a file that keeps the session from having this one, if any. */
+  /** Finds the first lock in a file that conflicts with the given one, if any. */
   record FindLock(
       long inode, ActorRef<SessionEvent> session, Lock wanted, ActorRef<Result<List<Lock>>> replyTo)
       implements Asked {}
 
-  /** Of one client and file, where several clients lock it. */
+  /** The maximum number of locks per client on a file that several clients lock. */
   int MAX_LOCKS = 1_000;
 
-  /** More go with the next {@link Reopen}. */
+  /** The maximum number of files per {@link Reopen}. */
   int MAX_REOPENED = 1_000;
 
   // ---- changes
 
-  /** What a client may ask for again, when no answer came. */
+  /** A request that a client may retry if it gets no reply. */
   sealed interface Repeatable extends Asked {}
 
-  /** What clients change in the namespace. */
+  /** A client's change to the namespace. */
   sealed interface Change extends Repeatable {}
 
   /**
-   * Is carried out once, however often it is asked for: later attempts get the answer of the first.
-   * EAGAIN says that it may or may not have been carried out; then it is to be asked for again,
-   * best after {@link GetIncarnation}, since it may be meant for another Volume than the one that
-   * serves, or have come too late. With any other answer it is over: no attempt that comes later
-   * does anything.
+   * Executes a request at most once; retries get the first reply. EAGAIN means that the outcome is
+   * unknown. The client must then retry, preferably after {@link GetIncarnation}, since the attempt
+   * may have expired or addressed another incarnation. Any other reply is final, and later attempts
+   * have no effect.
    */
   record Once(Attempt attempt, Repeatable command) implements Asked {
     @Override
@@ -659,7 +663,7 @@ public sealed interface VolumeCommand {
     }
   }
 
-  /** The change is answered when it is on the disk, with all that was acknowledged before it. */
+  /** Replies to a change only when it, and all changes acknowledged before it, are on disk. */
   record Durable(Change change) implements Repeatable {
     @Override
     public ActorRef<? extends Result<?>> replyTo() {
@@ -667,14 +671,14 @@ public sealed interface VolumeCommand {
     }
   }
 
-  /** Is answered when all that was acknowledged before it is on the disk. */
+  /** Replies when all previously acknowledged changes are on disk. */
   record Sync(ActorRef<Result<Done>> replyTo) implements Asked {}
 
   /**
-   * Creates a regular file, or opens the one that is there unless {@code exclusive}. One that is
-   * called {@link Name#NONE} has no name until it is linked, and goes with its last close before.
+   * Creates a regular file, or opens the existing one unless {@code exclusive} is set. With {@link
+   * Name#NONE} the file is unnamed, and is deleted at its last close unless it has been linked.
    *
-   * @param opener counted as having the file open, as by {@link OpenFile}
+   * @param opener the session for which an open is counted, as by {@link OpenFile}
    */
   record CreateFile(
       long parent,
@@ -701,6 +705,8 @@ public sealed interface VolumeCommand {
       implements Change {}
 
   /**
+   * Creates a symbolic link.
+   *
    * @param target 1..4095 bytes
    */
   record MakeSymlink(
@@ -728,19 +734,20 @@ public sealed interface VolumeCommand {
       implements Change {}
 
   /**
-   * A client tells how far a file reaches that it has written to. Counts only with the file's
-   * current truncate epoch and only where it is larger; the modification time, too, counts only
-   * with that epoch, since the truncate came later. EAGAIN for an older epoch while a cut is
-   * pending: what was written may still be cut off.
+   * Reports the size of a file after writes. The size applies only if it is larger and has the
+   * file's current truncate epoch. The modification time also needs that epoch, since otherwise the
+   * truncate came later. EAGAIN for an older epoch while a truncate is pending, because the data
+   * may still be discarded.
    *
-   * @param clearPrivileges the write took set-user-id and set-group-id away
-   * @param handsBack it is made for a {@link Recall}, and waits neither for others nor for a cut
+   * @param clearPrivileges whether the write cleared setuid and setgid
+   * @param handsBack whether the report answers a {@link Recall}; it then waits neither for other
+   *     clients nor for a truncate
    * @param setsMark identifies a size mark to set. While the file has it, its OSDs may have a newer
    *     size than the MRC, which asks them if the writer loses its delegation. EAGAIN while the
    *     file has the mark of another client
    * @param removesMark identifies the client's size mark, which this report makes obsolete
-   * @param deadHolder whose successor reports all that it has written, so that its mark is
-   *     obsolete; 0 in other reports
+   * @param deadHolder in a takeover, the dead holder whose writes this report covers, so that its
+   *     mark is obsolete; 0 in other reports
    */
   record ReportSize(
       long inode,
@@ -787,9 +794,9 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Sets an extended attribute: ERANGE for a name of other than 1..255 bytes, E2BIG for a value of
-   * more than 64 KiB, ENOSPC where the inode would have more than 256 of them or more than 256 KiB
-   * of names and values.
+   * Sets an extended attribute. ERANGE unless the name has 1..255 bytes, E2BIG for a value above 64
+   * KiB, and ENOSPC if the inode would have more than 256 attributes or 256 KiB of names and
+   * values.
    */
   record SetXattr(
       long inode, Name name, byte[] value, XattrMode mode, ActorRef<Result<Done>> replyTo)
@@ -798,22 +805,22 @@ public sealed interface VolumeCommand {
   record RemoveXattr(long inode, Name name, ActorRef<Result<Done>> replyTo) implements Change {}
 
   /**
-   * To the partition that has the root directory: where that is empty, nothing is made in the
-   * volume from then on, which is about to be removed; else ENOTEMPTY.
+   * Blocks further creates in an empty volume that is about to be removed. It is sent to the
+   * partition with the root directory; ENOTEMPTY if that has entries.
    */
   record Retire(ActorRef<Result<Done>> replyTo) implements Change {}
 
   // ---- from File entities
 
   /**
-   * First half of a truncate, from the File entity: raises the truncate epoch, sets the size and
-   * remembers that the OSDs have not cut their objects yet. Where they have not done so for the
-   * truncate before, it takes that one's place, and cuts no less.
+   * The first phase of a truncate, from the File entity: increments the truncate epoch, sets the
+   * size, and marks the truncate as pending on the OSDs. It replaces an earlier pending truncate,
+   * and discards at least as much.
    *
-   * @param session whose truncate it is, if it has the file open
-   * @param writtenBytes up to where that session has written
-   * @param repeats it may not be begun now, but an earlier attempt may have been: EAGAIN where none
-   *     was
+   * @param session the truncating session, if it has the file open
+   * @param writtenBytes the end of that session's writes
+   * @param repeats only return the result of an earlier attempt, without starting the truncate;
+   *     EAGAIN if there was none
    */
   record BeginTruncate(
       long inode,
@@ -833,63 +840,61 @@ public sealed interface VolumeCommand {
     }
   }
 
-  /** Second half: all OSDs have cut; the file is no longer marked. */
+  /** The second phase: clears the pending mark after all OSDs have truncated. */
   record EndTruncate(long inode, int truncateEpoch, ActorRef<Result<Attributes>> replyTo)
       implements Asked {}
 
   /**
-   * From the File entity: an OSD's part of the file's content is at another one. Where the record
-   * says so already it succeeds, too. ENOENT where the file is gone, EAGAIN while it is being
-   * deleted at that OSD, or where that was so in an earlier view.
+   * Records that an OSD's part of a file has migrated to another OSD. Idempotent; sent by the File
+   * entity. ENOENT if the file is deleted. EAGAIN while the data is being deleted at that OSD, or
+   * if the request is from an earlier view.
    *
-   * @param view of the xloc set from before the OSD was asked: what comes late, when the content
-   *     may be there once more, changes nothing
+   * @param view the xloc set's version from before the OSD was asked, so that a delayed request has
+   *     no effect after the data has moved back
    */
   record Relocate(long inode, int view, OsdId from, OsdId to, ActorRef<Result<Noted>> replyTo)
       implements Asked {}
 
   /**
-   * Asks for files whose place an OSD is, with content or without; as many as can be looked at in
-   * some milliseconds.
+   * Scans for a few milliseconds for files that are placed on an OSD, with or without data.
    *
-   * @param afterInode {@link FilesFound#lastLooked}; 0 from the first
+   * @param afterInode {@link FilesFound#lastLooked}; 0 to start
    */
   record FindFiles(OsdId osd, long afterInode, ActorRef<Result<FilesFound>> replyTo)
       implements Asked {}
 
   /**
-   * Asks for a name that an inode has in this partition; as far as can be looked in some
-   * milliseconds. Where the inode is a directory of this partition its parent is told first.
+   * Scans this partition for a few milliseconds for a name of an inode. For a directory of this
+   * partition, the first reply names its parent.
    *
-   * @param directory {@link NameFound#directory}; 0 from the first
+   * @param directory {@link NameFound#directory}; 0 to start
    * @param cookie {@link NameFound#cookie}
    */
   record FindName(long inode, long directory, long cookie, ActorRef<Result<NameFound>> replyTo)
       implements Asked {}
 
   /**
-   * The File entity of an unlinked file saw the last close: the inode and its objects may go.
-   * EAGAIN where the Volume knows of somebody who has it open.
+   * Deletes an unlinked file's inode and objects after its File entity has seen the last close.
+   * EAGAIN if the Volume knows of another open.
    */
   record ReleaseOrphan(long inode, ActorRef<Result<Done>> replyTo) implements Asked {}
 
   // ---- between the partitions of a volume
 
-  /** What the Volumes of one volume's partitions ask each other. */
+  /** A message of a cross-partition transaction (two-phase commit). */
   sealed interface Across extends Asked {}
 
   /**
-   * The first of a directory and its ancestors that is the one looked for, the root, or kept by
-   * another partition, unless another transaction moves one on the way. EAGAIN where one is gone.
+   * Walks up from a directory to the target, the root or another partition, unless another
+   * transaction is moving a directory on the path. EAGAIN if one of them no longer exists.
    */
   record Climb(
       TransactionId transaction, long directory, long lookedFor, ActorRef<Result<Climbed>> replyTo)
       implements Across {}
 
   /**
-   * Asks for a promise to carry shares of a transaction out, or to drop them, as {@link Conclude}
-   * will say; until then others wait for what they concern. ESTALE where something is not as the
-   * shares expect it. Repeated, it is answered the same.
+   * Prepares a participant's operations, which lock the affected items until {@link Conclude}.
+   * ESTALE if the state is not what they expect. A retry gets the same reply.
    */
   record Prepare(
       TransactionId transaction,
@@ -907,9 +912,9 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * The transaction is decided. Repeated, it changes nothing.
+   * Commits or aborts a transaction. Idempotent.
    *
-   * @param ticket of the promise, where it is to be kept
+   * @param ticket the ticket of the participant's vote, for a commit
    * @param holder see {@link Attempt#holder}
    */
   record Conclude(
@@ -926,8 +931,8 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Whoever has promised and heard nothing asks the transaction's coordinator whether to carry its
-   * share out. EAGAIN while that is open.
+   * A prepared participant's request for the coordinator's decision; true means commit. EAGAIN
+   * while it is undecided.
    */
   record GetVerdict(TransactionId transaction, long ticket, ActorRef<Result<Boolean>> replyTo)
       implements Across {}

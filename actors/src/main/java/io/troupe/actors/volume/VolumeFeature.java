@@ -1,9 +1,9 @@
 package io.troupe.actors.volume;
 
-/** What a volume does only when it is asked to; its mounts defer no change then. */
+/** An optional feature of a volume, which is off by default. */
 public enum VolumeFeature {
-  /** Clients ask before they make a file longer. */
+  /** Quotas are enforced, so clients reserve space before they extend a file. */
   QUOTAS,
-  /** Its partitions note who does what. */
+  /** The partitions record operations in an audit log. */
   AUDIT
 }

@@ -9,13 +9,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What is decided when a volume is made; its durability may be changed later.
+ * The settings chosen when a volume is created. The durability can be changed later.
  *
- * @param striping of new files
+ * @param striping the striping of new files
  * @param rootMode permission bits of the root directory
- * @param durability empty where each node and client goes by its own {@code troupe.mrc.durability}:
- *     in volumes of earlier versions, and until the DIR has decided for a new one
- * @param replicas how many OSDs have each object of a new file
+ * @param durability empty if each node and client uses its own {@code troupe.mrc.durability}: in
+ *     volumes of older releases, and in a new one until the DIR has chosen
+ * @param replicas how many OSDs store each object of a new file
  */
 public record VolumePolicy(
     StripingPolicy striping,
@@ -37,7 +37,7 @@ public record VolumePolicy(
     features = Set.copyOf(features);
   }
 
-  /** Without features. */
+  /** Creates a policy without features. */
   public VolumePolicy(
       StripingPolicy striping,
       int rootMode,
@@ -48,7 +48,7 @@ public record VolumePolicy(
     this(striping, rootMode, rootUid, rootGid, durability, replicas, Set.of());
   }
 
-  /** With the default number of replicas, see {@code troupe.volume.replicas}. */
+  /** Creates a policy with the default number of replicas, see {@code troupe.volume.replicas}. */
   public VolumePolicy(
       StripingPolicy striping,
       int rootMode,
@@ -58,7 +58,7 @@ public record VolumePolicy(
     this(striping, rootMode, rootUid, rootGid, durability, UNCHOSEN);
   }
 
-  /** One that leaves the durability to the DIR. */
+  /** Creates a policy that lets the DIR choose the durability. */
   public VolumePolicy(StripingPolicy striping, int rootMode, int rootUid, int rootGid) {
     this(striping, rootMode, rootUid, rootGid, Optional.empty());
   }
@@ -68,12 +68,12 @@ public record VolumePolicy(
         striping, rootMode, rootUid, rootGid, Optional.of(newDurability), replicas, features);
   }
 
-  /** The same with so many copies of new files' objects. */
+  /** Returns a copy with the given replica count for new files. */
   public VolumePolicy withReplicas(int copies) {
     return new VolumePolicy(striping, rootMode, rootUid, rootGid, durability, copies, features);
   }
 
-  /** The same with or without that. */
+  /** Returns a copy with a feature enabled or disabled. */
   public VolumePolicy with(VolumeFeature feature, boolean isOn) {
     Set<VolumeFeature> all =
         Arrays.stream(VolumeFeature.values())

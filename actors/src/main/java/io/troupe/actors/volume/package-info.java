@@ -1,6 +1,6 @@
 /**
- * The protocol of the Volume entity: one partition of a volume's directory tree. Start with
- * {@link\n * io.troupe.actors.volume.VolumeCommand}.
+ * The protocol of the Volume entity, which owns one partition of a volume's directory tree. Start
+ * with {@link io.troupe.actors.volume.VolumeCommand}.
  */
 @NullMarked
 package io.troupe.actors.volume;

@@ -8,7 +8,7 @@ import java.nio.ByteOrder;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Of somebody who has logged in, and whose own group stands for two of the cluster. */
+/** Uses a login key whose client group maps to two cluster groups. */
 final class RenumberingTest {
   private final IdMap groups = IdMap.parse("1000=100,1000=5000,0=100");
   private final Renumbering numbers =
@@ -32,7 +32,7 @@ final class RenumberingTest {
     assertThat(numbers.in(naming(0)).orElseThrow()).isEqualTo(naming(100));
   }
 
-  /** As the kernel has it: owner, owning group, that group, mask, others. */
+  /** Builds an ACL in the kernel's format: owner, owning group, the given group, mask, others. */
   private static byte[] naming(int group) {
     ByteBuffer acl = ByteBuffer.allocate(44).order(ByteOrder.LITTLE_ENDIAN).putInt(2);
     for (int tag : new int[] {0x01, 0x04, 0x08, 0x10, 0x20}) {

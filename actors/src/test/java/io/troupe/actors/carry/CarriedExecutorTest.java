@@ -50,7 +50,7 @@ class CarriedExecutorTest {
       ActorRef<Where> last = spawn(whereItRuns(), dispatcher);
       ActorRef<Where> first = spawn(passingOn(last), dispatcher);
 
-      // An actor that is still on its way to rest runs where it has run before.
+      // An actor that is not idle yet keeps running on its previous thread.
       String where = "";
       for (int i = 0; !where.equals("carrying") && i < 1_000; i++) {
         where = askedWhileCarrying(first);

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class CarryingThreadTest {
-  /** Runs nothing. */
+  /** Collects tasks without running them. */
   private final BlockingQueue<Runnable> pool = new LinkedBlockingQueue<>();
 
   private final List<String> ran = new ArrayList<>();

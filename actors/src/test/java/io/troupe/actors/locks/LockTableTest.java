@@ -33,7 +33,7 @@ class LockTableTest {
     return lock(owner, exclusive, 0, Long.MAX_VALUE);
   }
 
-  /** Byte by byte: who has it, and how. */
+  /** A reference model that stores the owners and lock types of each byte. */
   private static final class Model {
     final List<Map<LockOwner, Boolean>> bytes = new ArrayList<>();
     final Map<String, Lock> waiting = new HashMap<>();
@@ -55,7 +55,7 @@ class LockTableTest {
       return true;
     }
 
-    /** The first byte that somebody has locked. */
+    /** Returns the first locked byte. */
     int first() {
       int i = 0;
       while (i < BYTES && bytes.get(i).isEmpty()) {
@@ -64,7 +64,7 @@ class LockTableTest {
       return i;
     }
 
-    /** Up to where the owner has the same. */
+    /** Returns the last consecutive byte on which the owner holds the same lock type. */
     long endOf(Lock l) {
       int i = (int) l.start();
       while (i + 1 < BYTES && Objects.equals(bytes.get(i + 1).get(l.owner()), l.exclusive())) {
@@ -199,7 +199,7 @@ class LockTableTest {
     assertThat(table.await(1, whole(2, true), "x")).isEqualTo(Answer.GRANTED);
   }
 
-  /** The answer that tells its owner of a weaker one may be lost, and he may want it no more. */
+  /** The reply that grants a downgrade may be lost, and the owner may cancel the request. */
   @Test
   void aStrongerLockStaysUntilItsOwnerKnowsOfTheWeakerOne() {
     LockTable<String> locks = new LockTable<>(granted::add, false);

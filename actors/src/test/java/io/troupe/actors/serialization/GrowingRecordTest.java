@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Records that two versions know differently. */
+/** Tests the compatibility of records that have different components in two releases. */
 class GrowingRecordTest {
   private static final int PART = 200;
   private static final int WHOLE = 201;

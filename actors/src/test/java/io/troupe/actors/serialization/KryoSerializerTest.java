@@ -100,7 +100,7 @@ final class KryoSerializerTest {
     }
   }
 
-  /** What an ActorRef in a message takes goes to another node, too. */
+  /** Replies to an ActorRef in a message also travel between nodes. */
   @ParameterizedTest
   @MethodSource("messages")
   void isWhatPekkoChoosesForAnswers(Class<?> type) throws NotSerializableException {
@@ -180,14 +180,14 @@ final class KryoSerializerTest {
   void whoAsksIsNamedByWhoReads() {
     ActorRef<Result<Done>> asker = anActor();
     ActorRef<Result<Done>> here =
-        Adapter.toTyped(system.actorOf(Props.empty(), "here")); // any that is not the asker
+        Adapter.toTyped(system.actorOf(Props.empty(), "here")); // any other actor
     byte[] request = serializer.toBinary(new VolumeCommand.Sync(asker), asker);
 
     assertThat(serializer.fromBinary(request, here)).isEqualTo(new VolumeCommand.Sync(here));
     assertThatThrownBy(() -> serializer.fromBinary(request))
         .isInstanceOf(SerializationException.class)
         .hasMessageContaining("nobody asks");
-    // Others keep their address.
+    // Other actor references keep their address.
     assertThat(
             serializer.fromBinary(serializer.toBinary(new VolumeCommand.Sync(here), asker), asker))
         .isEqualTo(new VolumeCommand.Sync(here));

@@ -124,7 +124,7 @@ final class RecordSamples {
     }
   }
 
-  /** Equal, with arrays by content. */
+  /** Compares values, and arrays by their content. */
   static boolean same(Object a, Object b) {
     if (a instanceof byte[] x && b instanceof byte[] y) {
       return Arrays.equals(x, y);

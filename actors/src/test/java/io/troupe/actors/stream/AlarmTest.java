@@ -28,7 +28,7 @@ class AlarmTest {
     assumeTrue(Futex.isThere());
   }
 
-  /** As a message and its poller do it: no ring may get lost, whenever it comes. */
+  /** Follows the protocol of a sender and a poller. No wake-up may be lost, whatever its timing. */
   @Test
   void whoHasTheSameFileWakesTheSleeperEachTime() throws Exception {
     Path file = directory.resolve("wake");
@@ -84,7 +84,7 @@ class AlarmTest {
     assertThat(Alarm.Shared.find(directory.resolve("wake"))).isEmpty();
   }
 
-  /** As of a mount by root beside an OSD with a user of its own, which could not write to it. */
+  /** Models a root mount next to an OSD that runs as another user and cannot write to the file. */
   @Test
   void isNotLeftToAnotherUser() throws Exception {
     Path alarm = directory.resolve("wake");
@@ -104,7 +104,7 @@ class AlarmTest {
     assertThat(Wakeups.bell(new Wakeups.Key(driver.toString(), 2)).isHeard()).isFalse();
   }
 
-  /** As of a mount by root beside an OSD with a user of its own. */
+  /** Models a root mount next to an OSD that runs as another user. */
   @Test
   void isGivenToTheUserOfTheFirstDriver() throws Exception {
     Path alarm = directory.resolve("wake");
@@ -125,7 +125,7 @@ class AlarmTest {
     assertThat(made.state()).isEqualTo(AWAKE);
   }
 
-  /** Of a program that uses the client, and knows nothing of it. */
+  /** A program that uses the client without enabling native access. */
   static final class WithoutNativeAccess {
     public static void main(String[] args) {
       System.out.print(Futex.isThere());

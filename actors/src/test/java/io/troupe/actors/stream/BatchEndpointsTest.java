@@ -31,13 +31,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Messages over loopback, between Troupe's drivers and with Aeron's own, as release 0.2 has it. */
+/**
+ * Sends messages over loopback between Troupe's drivers, and to and from the stock Aeron driver of
+ * release 0.2.
+ */
 @Timeout(30)
 final class BatchEndpointsTest {
   private static final int STREAM = 1;
   private static final int MIB = 1 << 20;
 
-  /** Around the ends of a datagram and of a batch, and then more than a term. */
+  /** Lengths around the datagram and batch boundaries, followed by more than a term of data. */
   private static final int[] LENGTHS =
       IntStream.concat(
               IntStream.of(1, 1375, 1376, 1377, 4208, 63_295, 63_296, 63_297),
@@ -65,7 +68,10 @@ final class BatchEndpointsTest {
     return driver;
   }
 
-  /** Returns its directory. It drops every n-th full datagram that it receives; 0 for none. */
+  /**
+   * Starts a stock driver that drops every n-th full datagram (0 for none), and returns its
+   * directory.
+   */
   private String stockDriver(int dropEvery) {
     MediaDriver.Context context =
         new MediaDriver.Context()
@@ -117,7 +123,7 @@ final class BatchEndpointsTest {
       throws InterruptedException {
     List<byte[]> sent = IntStream.of(lengths).mapToObj(BatchEndpointsTest::message).toList();
     List<byte[]> received = new ArrayList<>();
-    // As in Assembly, only the flags count. Aeron's assembler drops a message that spans two terms.
+    // Like the product, use only the flags. Aeron's assembler drops a message that spans two terms.
     ByteArrayOutputStream partial = new ByteArrayOutputStream();
     FragmentHandler assembler =
         (buffer, offset, length, header) -> {

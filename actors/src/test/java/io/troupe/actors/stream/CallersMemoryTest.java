@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whatever memory a request comes with: it has an outcome, and others go on. */
+/** A request with unusable memory must still complete, and must not affect other requests. */
 final class CallersMemoryTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
   private static final StreamSettings SETTINGS = TestSettings.of("window = 2MiB");
@@ -67,7 +67,8 @@ final class CallersMemoryTest {
       List<CompletionStage<Result<Transfer>>> all = new ArrayList<>();
       try (Arena confined = Arena.ofConfined();
           Arena shared = Arena.ofShared()) {
-        // More than the window takes: most are sent by other threads, or when it is closed.
+        // Exceed the window, so that most requests are sent by other threads or after the arena is
+        // closed.
         for (int i = 0; i < 8; i++) {
           for (ObjectRequest.Kind kind : ObjectRequest.Kind.values()) {
             all.add(send(client, kind, confined.allocate(1 << 20)));

@@ -29,7 +29,7 @@ final class DistanceWindowTest {
         window.onTrackRebuild(0, position, position, position, from, position, lost));
   }
 
-  /** Returns the window after so many whole windows of data. */
+  /** Returns the window after the given number of full windows of data. */
   private int after(int rounds, long roundTripNanos, boolean lost) {
     int bytes = afterReceiving(0, false);
     for (int i = 0; i < rounds; i++) {

@@ -40,7 +40,7 @@ final class DriverDirectoriesTest {
 
   @Test
   void clearsWhatTheDeadLeftAndNothingElse() throws Exception {
-    // Process 1 is alive in any container, and it is not the one that made this.
+    // Process 1 is alive in every container, but did not create this directory.
     Path dead = of("1-dead", false);
     DriverDirectories.lock(dead).close();
     Path ofBefore = of("999999998-of-before", true);
@@ -74,7 +74,7 @@ final class DriverDirectoriesTest {
     assertThat(precious).exists();
   }
 
-  /** Its file is there, and nothing in it: a node would wait for a minute at each start. */
+  /** The driver's CnC file exists but is blank, which could delay every node start by a minute. */
   @Test
   @Timeout(20)
   void whoWasKilledWhileItBeganKeepsNobodyWaiting() throws Exception {
@@ -87,7 +87,7 @@ final class DriverDirectoriesTest {
     assertThat(dead).doesNotExist();
   }
 
-  /** As in a server of applications, each of which comes with its own classes. */
+  /** Models an application server with a class loader per application. */
   @Test
   void whoHasLoadedTheseClassesOnceMoreLeavesOurLockAlone() throws Exception {
     Path own = Files.createDirectory(DriverDirectories.choose(base));
@@ -116,11 +116,11 @@ final class DriverDirectoriesTest {
     return urls.toArray(URL[]::new);
   }
 
-  /** Looks at each driver in the moment in which its lock can be seen. */
+  /** Checks each driver as soon as its lock file appears. */
   public static final class Watcher {
     private Watcher() {}
 
-    /** Says which one it took for dead, if any. */
+    /** Prints the first driver that appears dead, if any. */
     public static void main(String[] args) {
       System.out.println("ready");
       for (int i = 0; i < STARTS; i++) {

@@ -38,7 +38,7 @@ final class DriverIdleTest {
     idle.close();
   }
 
-  /** A driver that finds nothing to do that often. */
+  /** Starts a driver thread that runs the given number of idle cycles. */
   private Thread sleeper(int looks) {
     return Thread.ofPlatform()
         .daemon()

@@ -16,13 +16,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What media drivers take of the system, and give back. */
+/** Tests that media drivers release their system resources. */
 @Isolated("it sets what all drivers begin with, and counts what the process has open")
 @Timeout(60)
 final class DriversTest {
   private static final int STREAM = 1;
 
-  /** Descriptors of this process that wait for sockets. */
+  /** Counts this process's epoll descriptors. */
   private static int selectors() throws IOException {
     int n = 0;
     try (DirectoryStream<Path> all = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
@@ -30,14 +30,14 @@ final class DriversTest {
         try {
           n += Files.readSymbolicLink(fd).toString().contains("eventpoll") ? 1 : 0;
         } catch (NoSuchFileException e) {
-          // The one by which they are listed, or closed in between.
+          // The descriptor of the listing itself, or one that was just closed.
         }
       }
     }
     return n;
   }
 
-  /** It is tried again with each connection. */
+  /** Leaks would add up, because each connection retries the launch. */
   @Test
   void whatCannotStartLeavesNothing(@TempDir Path directory) throws IOException {
     StreamSettings settings = TestSettings.of("directory = \"" + directory + "\"");

@@ -10,9 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Messages cut into fragments, as a subscription would deliver them. */
+/** Splits messages into fragments, as a subscription would deliver them. */
 final class Fragments {
-  /** One of them. */
   record Fragment(byte[] bytes, byte flags, int session) {
     void deliver(FragmentHandler to) {
       UnsafeBuffer b = new UnsafeBuffer(new byte[DataHeaderFlyweight.HEADER_LENGTH + bytes.length]);

@@ -297,7 +297,7 @@ final class FrameTest {
     assertThat(Frame.text("x".repeat(10_000)).byteSize()).isEqualTo(Frame.MAX_TEXT);
   }
 
-  /** To clients of an earlier version it is an OSD that is busy. */
+  /** Older clients see EREMCHG as EBUSY. */
   @Test
   void whoDoesNotServeIsToldFromWhoIsBusy() {
     Frame asked =

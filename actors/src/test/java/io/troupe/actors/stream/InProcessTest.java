@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A client beside the server: by calls, with what holds for streams. */
+/** Tests that direct calls to a server in the same process have the guarantees of a stream. */
 @Timeout(30)
 final class InProcessTest {
   private static final int WINDOW_BYTES = 2 << 20;
@@ -177,7 +177,7 @@ final class InProcessTest {
     }
   }
 
-  /** Whoever is told may want locks that others hold who ask the same OSD. */
+  /** A completion callback may need locks that other submitting threads hold. */
   @Test
   void othersMayAskWhileSomebodyIsTold() throws Exception {
     server.close();
@@ -272,7 +272,7 @@ final class InProcessTest {
     assertThat(taken.remove().bytes()).containsExactly(1, 1);
   }
 
-  /** The server has all that it may hold, of requests that have failed after it began them. */
+  /** Fills the window with requests that the server has started and that then time out. */
   private void fillUnanswered() throws Exception {
     List<CompletionStage<Result<Transfer>>> all = new ArrayList<>();
     for (int i = 0; i < WINDOW_REQUESTS; i++) {

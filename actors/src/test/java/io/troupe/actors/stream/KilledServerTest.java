@@ -21,7 +21,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class KilledServerTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
 
-  /** Silence or, on one host, sooner: and far less than the request's own timeout. */
+  /**
+   * Detection takes the silence timeout, or less on one host. That is far below the request
+   * timeout.
+   */
   private static final Duration BOUND = ServerProcess.SETTINGS.silence().plusSeconds(1);
 
   private static CompletableFuture<Result<Transfer>> write(
@@ -56,7 +59,7 @@ final class KilledServerTest {
       }
       assertThat(Duration.ofNanos(System.nanoTime() - killed)).isLessThan(BOUND);
 
-      // What was left behind by the dead is found to be dead within the time to connect.
+      // A connection to the dead server's leftovers fails within the connect timeout.
       assertThat(write(client, osd, 1).get(3, TimeUnit.SECONDS)).isInstanceOf(Result.Failed.class);
       assertThat(write(client, other.endpoint(sameHost), 1).get(5, TimeUnit.SECONDS))
           .isEqualTo(Result.ok(new Transfer(10_000, 0x1234_5678_9abc_def0L)));

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class LinkPollerTest {
-  /** Counts, and fails once if it is to. */
+  /** Counts polls, and throws the given failure if it is unchecked. */
   private static final class Counted implements OsdLink {
     final AtomicInteger polls = new AtomicInteger();
     final List<String> closed = new CopyOnWriteArrayList<>();

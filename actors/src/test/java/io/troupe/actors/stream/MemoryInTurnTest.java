@@ -16,7 +16,7 @@ final class MemoryInTurnTest {
 
   private record Taken(int client, StreamBuffer memory) {}
 
-  /** Those who are served ask again at once, the others after pauses that grow. */
+  /** Served clients send again at once, while refused clients back off exponentially. */
   @Test
   void whoWasRefusedComesBeforeThoseWhoHadSome() {
     MemoryInTurn memory = new MemoryInTurn(new BufferPool((long) PLACES * Frame.MAX_PAYLOAD));

@@ -76,7 +76,7 @@ final class PeerTest {
     next = FrameSink.Sent.FULL;
     byte[] memory = {1, 2, 3};
     assertThat(reply(read(3), memory)).isTrue();
-    // The OSD uses its memory for something else.
+    // The OSD reuses its buffer.
     memory[0] = 9;
     assertThat(peer.drain(SECOND)).isFalse();
     assertThat(peer.bytesUnderWay()).isEqualTo(3);

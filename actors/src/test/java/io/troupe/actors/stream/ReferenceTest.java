@@ -24,7 +24,7 @@ final class ReferenceTest {
   private static final int BLOCK = Reference.BLOCK;
   private static final NodeId MEMBER = new NodeId(new UUID(1, 2));
 
-  /** A segment, of which runs begin at each of these blocks. */
+  /** Builds a redirect into a segment, with a run starting at each of the given blocks. */
   private static Reference to(byte[] segment, int length, int... firsts) {
     List<Reference.Run> runs = new ArrayList<>();
     int left = Math.ceilDiv(length, BLOCK);
@@ -62,7 +62,7 @@ final class ReferenceTest {
     Random random = new Random(seed);
     byte[] segment = new byte[3 << 20];
     random.nextBytes(segment);
-    int second = 260 + random.nextInt(200); // the rest may reach over the end of a part
+    int second = 260 + random.nextInt(200); // the second run may cross an object boundary
     MemorySegment memory = MemorySegment.ofArray(new byte[length]);
     Reference sent = to(segment, length, 250, second);
 
@@ -94,7 +94,7 @@ final class ReferenceTest {
     assertThat(fetched).isEqualTo(Reference.Fetched.MISSED);
   }
 
-  /** In whole blocks, and in the part of the last one that nobody asked for, too. */
+  /** Covers whole blocks, and the unrequested part of the last block. */
   @ParameterizedTest
   @ValueSource(ints = {0, 70_000, 100_000, 102_399})
   void tellsABitThatIsWrong(int at) {

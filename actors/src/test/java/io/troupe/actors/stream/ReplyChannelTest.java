@@ -19,11 +19,11 @@ final class ReplyChannelTest {
 
   @ParameterizedTest
   @CsvSource({
-    // not the way on which it came
+    // a different transport from the request's
     "aeron:ipc, 10.0.0.7:51234",
     "aeron:udp?endpoint=10.0.0.7:40001, aeron:ipc",
     "aeron:udp?control-mode=response, aeron:ipc",
-    // somebody else
+    // a third party
     "aeron:udp?control-mode=response|endpoint=10.0.0.8:40001, 10.0.0.7:51234",
     "aeron:udp?endpoint=10.0.0.8:40001, 10.0.0.7:51234",
     "aeron:udp?endpoint=224.0.1.1:40001, 10.0.0.7:51234",

@@ -24,7 +24,6 @@ final class RequestWindowTest {
       TestSettings.of(
           "window = 2MiB, window-requests = 4, send-timeout = 2s, max-queued = " + QUEUE);
 
-  /** Keeps what was sent. */
   private static final class Wire implements FrameSink {
     final List<Frame> sent = new ArrayList<>();
     Sent next = Sent.DONE;
@@ -177,7 +176,7 @@ final class RequestWindowTest {
     assertThat(window.finish(0, 7 * SECOND)).isEmpty();
 
     assertThat(wire.sent).hasSize(2);
-    // It waited for its turn, and has all of its time for the answer.
+    // The timeout restarts when a queued request is sent.
     assertThat(window.expire(11 * SECOND)).isEmpty();
     assertThat(window.expire(13 * SECOND)).containsExactly(second);
   }

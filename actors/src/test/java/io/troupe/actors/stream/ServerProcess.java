@@ -11,7 +11,7 @@ import java.util.List;
 
 /** A server of object streams in a process of its own, which can be killed. */
 final class ServerProcess implements AutoCloseable {
-  /** Is never answered. */
+  /** Writes to this object get no reply. */
   static final long SILENT_OBJECT = 14;
 
   static final StreamSettings SETTINGS = TestSettings.of("request-timeout = 20s");
@@ -24,7 +24,7 @@ final class ServerProcess implements AutoCloseable {
     this.endpoint = endpoint;
   }
 
-  /** In the process. */
+  /** The entry point of the child process. */
   public static void main(String[] args) throws IOException {
     ObjectStreamServer server =
         ObjectStreamServer.start(
@@ -40,7 +40,7 @@ final class ServerProcess implements AutoCloseable {
     StreamEndpoint e = server.endpoint();
     System.out.printf(
         "endpoint %s %s %s %s%n", e.hostId(), e.driverDirectory(), e.udp(), e.responsePort());
-    // Ends with the one who started it.
+    // Exit when the parent closes stdin.
     int end = System.in.read();
     assert end < 0;
     server.close();

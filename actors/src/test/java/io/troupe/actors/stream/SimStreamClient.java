@@ -6,7 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** A client of a simulated OSD; it connects anew when its connection has ended. */
+/** A client of a simulated OSD. It reconnects when its connection ends. */
 final class SimStreamClient {
   private final SimStreams sim;
   private final long id;
@@ -45,7 +45,7 @@ final class SimStreamClient {
     c.begin(out, Frame.greeting(ReplyChannel.IPC, SimStreams.OSD), sim.now());
   }
 
-  /** How many it has made so far. */
+  /** Returns the number of connections opened so far. */
   long connections() {
     return connections;
   }
@@ -62,7 +62,7 @@ final class SimStreamClient {
     }
   }
 
-  /** Asks again while time remains, as programs have it from the gateway. */
+  /** Sends a request, and retries until the time limit as the gateway does. */
   void transfer(
       ObjectRequest request, MemorySegment memory, Duration limit, Consumer<Boolean> outcome) {
     attempt(request, memory, sim.now() + limit.toNanos(), 2 * SimStreams.MILLI, outcome);

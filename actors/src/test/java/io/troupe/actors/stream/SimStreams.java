@@ -13,19 +13,18 @@ import java.util.PriorityQueue;
 import java.util.Random;
 
 /**
- * One OSD with a disk, its clients, and the ways between them, in one thread and made-up time. Both
- * ends of each conversation are the product's own; ways behave as Aeron's: what was sent comes in
- * order and whole, but late, also when its sender has closed the stream since.
+ * Simulates one OSD with a disk, its clients and their channels, on one thread in virtual time.
+ * Both protocol ends are production code. Channels behave like Aeron's: data arrives complete and
+ * in order but delayed, even after the sender has closed the stream.
  */
 final class SimStreams {
   static final long MILLI = 1_000_000L;
   static final long SECOND = 1_000 * MILLI;
   static final String OSD = "the osd";
 
-  /** A way has room for that much. */
   private static final int ROOM = 8 << 20;
 
-  /** A driver goes on to repeat what was lost for so long after its stream was closed. */
+  /** How long a driver keeps retransmitting after a stream is closed. */
   private static final long LINGER = 5 * SECOND;
 
   private record Event(long at, long number, Runnable action) implements Comparable<Event> {
@@ -38,7 +37,7 @@ final class SimStreams {
   /** One request at the disk. */
   private record Task(ObjectRequest request, MemorySegment payload, Responder responder) {}
 
-  /** What the disk carries out. */
+  /** Observes the requests that the disk executes. */
   interface Carried {
     void out(ObjectRequest request, long version);
   }
@@ -60,14 +59,14 @@ final class SimStreams {
   private boolean diskIsBusy;
   private long diskPausesUntil;
 
-  /** Nothing passes in these parts of each period. */
+  /** The length of the network outage in each period. */
   private long cutNanos;
 
   private long cutPeriodNanos = SECOND;
   private int lossPercent;
   private int damagedPerMille;
 
-  /** For so long the OSD's clock has not moved, in all. */
+  /** The total time for which the OSD's clock has stalled. */
   private long osdStoodNanos;
 
   SimStreams(long seed, StreamSettings settings, Rules rules, long diskNanos, Carried carried) {
@@ -118,7 +117,7 @@ final class SimStreams {
     now = end;
   }
 
-  // ---- ways
+  // ---- channels
 
   void cut(long nanos, long period) {
     cutNanos = nanos;
@@ -129,7 +128,7 @@ final class SimStreams {
     lossPercent = percent;
   }
 
-  /** So many fragments have a wrong bit when they arrive. */
+  /** Sets the share of fragments that arrive with a flipped bit. */
   void damage(int perMille) {
     damagedPerMille = perMille;
   }
@@ -140,7 +139,7 @@ final class SimStreams {
     }
   }
 
-  /** As when a virtual machine is paused to take a snapshot of it. */
+  /** Stalls the OSD's clock, as when a virtual machine is paused for a snapshot. */
   void stopOsdsClock(long nanos) {
     osdStoodNanos += nanos;
   }
@@ -151,7 +150,7 @@ final class SimStreams {
       at += random.nextInt(100) * MILLI;
     }
     if (at % cutPeriodNanos < cutNanos) {
-      // It is repeated once the way is there again.
+      // The data is retransmitted after the outage.
       at += cutNanos - at % cutPeriodNanos + random.nextInt(200) * MILLI;
     }
     return at;
@@ -161,7 +160,7 @@ final class SimStreams {
   private final class Way implements FrameSink {
     private final int session = ++sessions;
     private final Assembly to;
-    private final int size = 100 + random.nextInt(300); // so that small messages have parts, too
+    private final int size = 100 + random.nextInt(300); // so that small messages are fragmented too
     private long last;
     private int underWay;
     private boolean closed;
@@ -205,7 +204,7 @@ final class SimStreams {
     }
   }
 
-  /** Where a client listens. */
+  /** Registers a client's reply stream, and returns its channel to the OSD. */
   FrameSink connect(int replyStream, Assembly client) {
     listeners.put(replyStream, client);
     return new Way(atOsd);
@@ -260,7 +259,7 @@ final class SimStreams {
     diskPausesUntil = now + nanos;
   }
 
-  /** One request after the other, as a Replica has it. */
+  /** Executes one request at a time, as a Replica does. */
   private void disk() {
     while (!diskIsBusy && !queue.isEmpty()) {
       if (now < diskPausesUntil) {

@@ -24,22 +24,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What clients are promised of their bytes, over bad ways and a slow disk. */
+/** Tests the object stream's guarantees with a faulty network and a slow disk. */
 final class StreamSimTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
 
-  /** Ten seconds of a processor. */
+  /** About ten seconds of CPU time. */
   private static final int SEEDS = 1_000;
 
   private static final int SEEDS_WITHOUT_A_RULE = 10_000;
 
-  /** What happens between two interruptions is alike: few writes say as much as many. */
+  /** A slow disk suffices, since more writes between two outages would cover nothing new. */
   private static final long DISK_NANOS = 4 * SimStreams.MILLI;
 
-  /** Some interruptions, and a pause of the disk or two. */
+  /** Covers several outages and one or two disk pauses. */
   private static final long RUN_NANOS = 6 * SimStreams.SECOND;
 
-  /** What is damaged on purpose is told once a second, of made-up time. */
+  /** Silenced, because injected corruption is logged every simulated second. */
   private static final Logger LOG = Loggers.of(Reception.class);
 
   @BeforeAll
@@ -52,7 +52,7 @@ final class StreamSimTest {
     LOG.setLevel(null);
   }
 
-  /** Of writers, each of which writes version after version to its own place. */
+  /** Clients that each write increasing versions to their own object. */
   private static final class Writers {
     private static final StreamSettings HASTY =
         TestSettings.of(
@@ -127,7 +127,7 @@ final class StreamSimTest {
   @ParameterizedTest
   @EnumSource
   void eachRuleIsMissedWhereItIsLeftOut(Rules.Rule rule) {
-    // Few seeds miss that one: the search begins near the first of them.
+    // Few seeds detect this rule's absence, so the search starts near the first one.
     long first = rule == Rules.Rule.NEWEST_CONNECTION ? 1_540 : 1;
     assertThat(
             Seeds.anyFails(
@@ -144,7 +144,7 @@ final class StreamSimTest {
         seed -> {
           Writers writers = new Writers(seed, Rules.ALL, false);
           SimStreams sim = writers.sim;
-          // Each time too short for the connection to end, but together longer than anybody waits.
+          // Each stall is too short to end the connection, but their sum exceeds every timeout.
           for (int i = 1; i <= 15; i++) {
             sim.after(i * 50L * SimStreams.MILLI, () -> sim.stopOsdsClock(200 * SimStreams.MILLI));
           }
@@ -154,7 +154,10 @@ final class StreamSimTest {
         });
   }
 
-  /** Of clients that have more under way than the disk does in the time that they wait. */
+  /**
+   * Returns the useful share of the disk's throughput when clients queue more than it can finish in
+   * time.
+   */
   private static double goodput(Rules rules, int clients, Duration pause) {
     StreamSettings shipped = TestSettings.of("window = 6MiB, silence = 3s, connect-timeout = 3s");
     long[] answered = {0};

@@ -8,14 +8,14 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Which places appends get; see {@code AppendSimTest}, too. */
+/** Tests the assignment of append offsets. See also the append simulation. */
 final class TailTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(0, 1)), 2);
   private static final int SIZE = 4096;
 
   private final Tail tail = new Tail(0);
 
-  /** Where it belongs: it is written if that is where it was asked for. */
+  /** Returns the assigned offset. The data is written only if that is the requested offset. */
   private long append(long writer, int number, int at, int length) {
     ObjectRequest.Append a = new ObjectRequest.Append(writer, number, 0, length, SIZE);
     long place =

@@ -2,7 +2,7 @@ package io.troupe.actors.stream;
 
 import com.typesafe.config.ConfigFactory;
 
-/** Settings of streams as a test wants them, and sensible ones for what it does not name. */
+/** Builds stream settings from a test's overrides and suitable defaults. */
 final class TestSettings {
   private static final String OTHERWISE =
       """

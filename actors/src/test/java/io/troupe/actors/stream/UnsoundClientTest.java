@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever one client does, the server goes on to serve others. */
+/** The server must keep serving other clients, whatever one client does. */
 final class UnsoundClientTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
   private static final int REPLIES = 12_345;
@@ -55,7 +55,7 @@ final class UnsoundClientTest {
             return Optional.empty();
           });
 
-  /** On the thread that takes requests in: nothing may block it. */
+  /** Runs on the receiving thread, which must never block. */
   private void serve(ObjectRequest r, MemorySegment p, Responder responder) {
     long begin = System.nanoTime();
     if (r.kind() == ObjectRequest.Kind.READ) {
@@ -150,7 +150,7 @@ final class UnsoundClientTest {
 
       until(() -> publication.offer(b, 0, Frame.BYTES) > 0);
 
-      // Who sent it would wait for ever: that its stream ends tells it to ask anew.
+      // The server closes the stream, so that the sender retries instead of waiting forever.
       until(
           () -> {
             replies.poll(assembly, 10);
@@ -177,7 +177,7 @@ final class UnsoundClientTest {
     b.putInt(76, f.payloadChecksum() ^ 1, ByteOrder.LITTLE_ENDIAN);
     Frame.seal(b);
 
-    // More often than the window allows: each gives its credit back.
+    // Exceed the window size to show that each request releases its credit.
     for (int i = 0; i < 20; i++) {
       heard.clear();
       until(() -> publication.offer(b, 0, b.capacity()) > 0);
@@ -274,12 +274,12 @@ final class UnsoundClientTest {
     }
   }
 
-  /** That lies beside the driver's files, where only the client takes it away. */
+  /** The file is in the driver's directory, and normally only the client removes it. */
   @Test
   void ofAClientThatWasKilledNoAlarmIsLeft() throws Exception {
     Path alarm =
         new Wakeups.Key(server.endpoint().driverDirectory(), REPLIES)
-            .file(); // as of another process
+            .file(); // as if created by another process
     Alarm.Shared made = Alarm.Shared.create(alarm);
     connect();
     assertThat(made.state()).isZero();
@@ -303,7 +303,7 @@ final class UnsoundClientTest {
     assertThat(slowest.get()).isLessThan(TimeUnit.MILLISECONDS.toNanos(250));
     until(
         () -> {
-          // Only now it takes in what is there: in the end its stream is closed.
+          // The client starts reading only now, and eventually finds its stream closed.
           replies.poll(assembly, 1);
           return replies.hasNoImages();
         });

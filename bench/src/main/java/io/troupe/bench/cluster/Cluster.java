@@ -18,18 +18,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes that keep metadata and the directory, four OSDs, and mounts; every one a process. */
+/** A benchmark cluster of DIR and MRC nodes, four OSDs and mounts, each in its own process. */
 public final class Cluster implements AutoCloseable {
   private static final int FIRST_PORT = 2551;
   private static final int OSDS = 4;
   private static final long HEALS_SECONDS = 300;
 
-  /** What {@code troupe check} says of copies that were not equal. */
+  /** The output of {@code troupe check} for replicas that differed. */
   private static final String MENDED = "copies were damaged";
 
   private static final String NOT_COMPARED = "copies were not compared";
 
-  /** A set that moves meanwhile has a copy that one check passes over, and the next one mends. */
+  /** If a set is changing members, one check may skip a replica that the next check repairs. */
   private static final int CHECKS_AGAIN = 3;
 
   private static final Pattern SERVES_VOLUME =
@@ -39,9 +39,9 @@ public final class Cluster implements AutoCloseable {
 
   /** How the processes are laid out. */
   public enum Layout {
-    /** Three nodes with metadata; each process has a host of its own, and may end soon. */
+    /** Three metadata nodes. Each process has its own host, and may be short-lived. */
     FOR_FAULTS,
-    /** One with metadata; all are on one host, and nothing moves unless something is lost. */
+    /** One metadata node. All processes share a host, and rebalancing is off. */
     FOR_SPEED
   }
 
@@ -78,9 +78,9 @@ public final class Cluster implements AutoCloseable {
   /**
    * Starts the nodes.
    *
-   * @param isClosed whether all have keys, and speak TLS
+   * @param isClosed whether the cluster uses keys and TLS
    * @param place an empty directory for data, logs and mounts
-   * @throws IllegalStateException where this machine does not allow it, or a process does not start
+   * @throws IllegalStateException if this machine lacks a prerequisite, or a process does not start
    */
   public static Cluster start(Layout layout, boolean isClosed, Path place)
       throws IOException, InterruptedException {
@@ -120,7 +120,10 @@ public final class Cluster implements AutoCloseable {
     start(osds);
   }
 
-  /** With the authority the first node begins closed, and the others invite themselves. */
+  /**
+   * Starts the first node with a CA, so that it is secured and the other nodes can enrol
+   * themselves.
+   */
   private static void found(Node first) throws IOException, InterruptedException {
     Path data = Files.createDirectories(first.data());
     new KeyFile(data.resolve("authority.pem")).write(Authority.found(Instant.now()).key());
@@ -128,7 +131,9 @@ public final class Cluster implements AutoCloseable {
     first.await(Pattern.compile("event=office-open"));
   }
 
-  /** The hosts share their files, so that each finds the keys of all. */
+  /**
+   * Returns the security option. The hosts share a file system, so each can find all nodes' keys.
+   */
   private String security() {
     return isClosed
         ? "-Dtroupe.tls.local-nodes=" + place.resolve("local-nodes")
@@ -153,7 +158,7 @@ public final class Cluster implements AutoCloseable {
           case FOR_FAULTS -> "-Dtroupe.osd.replace-after=30s";
           case FOR_SPEED -> "-Dtroupe.directory.balance-interval=0s";
         });
-    // All start at a time, maybe on a machine that has other things to do.
+    // All nodes start at once, possibly on a busy machine.
     words.add("-Dtroupe.node.join-timeout=5m");
     words.addAll(List.of("--roles", roles, "--data", place.resolve(name).toString()));
     int port = nextPort++;
@@ -163,7 +168,7 @@ public final class Cluster implements AutoCloseable {
     return new Node(starter, name, host(name), port, place, words);
   }
 
-  /** A process outside of the cluster. */
+  /** Creates a client process outside the cluster. */
   private Node client(String name, Network.Host host, boolean isShortLived, List<String> verb) {
     List<String> words = Program.words(verb.getFirst(), isShortLived);
     words.addAll(verb);
@@ -172,14 +177,14 @@ public final class Cluster implements AutoCloseable {
     return new Node(starter, name, host, 0, place, words);
   }
 
-  /** Mounts a volume by a new node with role gateway, and returns where. */
+  /** Mounts a volume through a new gateway node, and returns the mount point. */
   public Path mountByNode(String volume) throws IOException, InterruptedException {
     Path mount = nextMount();
     List<String> more = List.of("--mount", volume + "=" + mount);
     return mounted(mount, node("gateway" + mounts.size(), "gateway", more));
   }
 
-  /** The same by {@code troupe mount}. */
+  /** Mounts a volume with {@code troupe mount}, and returns the mount point. */
   public Path mountFromOutside(String volume) throws IOException, InterruptedException {
     Path mount = nextMount();
     String name = "gateway" + mounts.size();
@@ -213,9 +218,9 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Carries out a verb that ends, and returns what it said.
+   * Runs a subcommand to completion, and returns its output.
    *
-   * @throws IllegalStateException where it fails
+   * @throws IllegalStateException if it fails
    */
   public String run(String... verb) throws IOException {
     Node command = client(verb[0], metadata.getFirst().host(), true, List.of(verb));
@@ -225,7 +230,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Waits until all content has as many copies as it should.
+   * Waits until all data is fully replicated.
    *
    * @throws WrongResult if that takes too long
    */
@@ -241,7 +246,7 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** One more JVM that starts on a busy machine may give up before it is answered. */
+  /** Runs {@code status} with one retry, since a new JVM on a busy machine may time out. */
   private String status() throws IOException {
     try {
       return run("status");
@@ -252,12 +257,11 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Has all copies of all content compared, and mended where disks have gone bad, until they are
-   * equal.
+   * Scrubs and repairs a volume until all replicas are equal.
    *
-   * @return what that has found
-   * @throws IllegalStateException if something cannot be read
-   * @throws WrongResult if copies do not stay equal
+   * @return the output of the first check
+   * @throws IllegalStateException if data is unreadable
+   * @throws WrongResult if the replicas do not stay equal
    */
   public String compareCopies(String volume) throws IOException, InterruptedException {
     awaitCopies();
@@ -278,7 +282,7 @@ public final class Cluster implements AutoCloseable {
     return found;
   }
 
-  /** Removes an OSD that was killed, as soon as the directory has noticed that. */
+  /** Removes a killed OSD as soon as the DIR shows it as offline. */
   public void remove(Node osd) throws IOException, InterruptedException {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(HEALS_SECONDS);
     while (run("osd", "list").lines().noneMatch(l -> isOffline(l, osd))) {
@@ -294,12 +298,12 @@ public final class Cluster implements AutoCloseable {
     return line.contains(osd.address()) && line.contains("offline");
   }
 
-  /** Copies a directory with its holes. */
+  /** Copies a directory, preserving sparse files. */
   public void copy(Path from, Path to) throws IOException {
     starter.run(List.of("cp", "-a", from.toString(), to.toString()));
   }
 
-  /** Starts everything again after it has ended. */
+  /** Restarts all processes after they have exited. */
   public void startAll() throws IOException, InterruptedException {
     start(Stream.concat(metadata.stream(), osds.stream()).toList());
     start(gateways);
@@ -315,7 +319,7 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Those that keep metadata and the directory. */
+  /** Returns the nodes with the roles DIR and MRC. */
   public List<Node> metadata() {
     return metadata;
   }
@@ -332,17 +336,17 @@ public final class Cluster implements AutoCloseable {
     return mounts;
   }
 
-  /** Where metadata of the volume are changed now. */
+  /** Returns the volume's current master. */
   public Node master() throws IOException {
     return newest(SERVES_VOLUME);
   }
 
-  /** Where the directory is served now. */
+  /** Returns the DIR's current master. */
   public Node directory() throws IOException {
     return newest(SERVES_DIRECTORY);
   }
 
-  /** Epochs grow: who began the newest serves. */
+  /** Returns the node that has logged the highest epoch. */
   private Node newest(Pattern serves) throws IOException {
     Node found = metadata.getFirst();
     long newest = -1;

@@ -7,12 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A switch with hosts around it, each a network namespace. The machine's own interfaces have no
- * part in it: the switch is a bridge in one more namespace. What is made here a {@link Sweeper}
- * removes.
+ * A virtual switch with hosts, each a network namespace. The switch is a bridge in a further
+ * namespace, so the machine's interfaces are not involved. A {@link Sweeper} removes all of it.
  */
 public final class Network {
-  /** Of documentation, so that nobody's name server is taken to be near. */
+  /** The documentation range, so that no real name server appears to be on the local subnet. */
   private static final String SUBNET = "198.51.100.";
 
   private final Starter starter;
@@ -27,10 +26,10 @@ public final class Network {
   }
 
   /**
-   * Makes the switch.
+   * Creates the switch.
    *
-   * @param prefix of the names of its namespaces
-   * @throws IllegalStateException where this machine does not allow it, or lacks a tool
+   * @param prefix the prefix of the namespace names
+   * @throws IllegalStateException if this machine does not allow it, or lacks a tool
    */
   static Network create(Starter starter, String prefix) throws IOException {
     if (!"root".equals(System.getProperty("user.name"))) {
@@ -72,7 +71,7 @@ public final class Network {
     return host;
   }
 
-  /** One host and its cable. */
+  /** One host and its link to the switch. */
   public final class Host {
     private final String space;
     private final String name;
@@ -92,8 +91,8 @@ public final class Network {
     }
 
     /**
-     * The command as it has to be started to run there. It sees the files and mounts of this
-     * machine, and its host has a name of its own, without which streams would go through memory.
+     * Wraps a command to run on this host. It sees the machine's files and mounts, but has its own
+     * host name; otherwise object streams would use shared memory.
      */
     List<String> inside(List<String> command) {
       List<String> all =
@@ -123,24 +122,24 @@ public final class Network {
               "sh", "-c", "for pid in $(ip netns pids $0); do " + command + "; done; :", space));
     }
 
-    /** Pulls the cable. */
+    /** Takes the host's link down. */
     public void cut() throws IOException {
       disturb(
           "ip -n " + hub + " link set " + port + " down",
           "ip -n " + hub + " link set " + port + " up");
     }
 
-    /** It hears the others, and they do not hear it. */
+    /** Drops the packets that the host sends. */
     public void mute() throws IOException {
       swallow(space, "eth0");
     }
 
-    /** The others hear it, and it hears nothing. */
+    /** Drops the packets that are sent to the host. */
     public void deafen() throws IOException {
       swallow(hub, port);
     }
 
-    /** What is sent by that end of the cable is lost without a word. */
+    /** Silently drops all packets that a device sends. */
     private void swallow(String where, String device) throws IOException {
       disturb(
           "tc -n " + where + " qdisc replace dev " + device + " root blackhole",
@@ -153,7 +152,7 @@ public final class Network {
       undo = undone;
     }
 
-    /** All is as before. */
+    /** Undoes the current network fault. */
     public void heal() throws IOException {
       if (!undo.isEmpty()) {
         starter.run(undo);

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@code troupe} process on a host of its own, started again and again over the same data. Its
- * log is a file.
+ * A {@code troupe} process on a virtual host, which can be restarted on the same data. It logs to a
+ * file.
  */
 public final class Node {
   private static final long START_SECONDS = 300;
@@ -31,12 +31,12 @@ public final class Node {
   private final Path data;
   private final List<String> command;
   private @Nullable ProcessHandle process;
-  private long began; // where in the log this process begins
+  private long began; // log offset at which the current process started
 
   /**
-   * Not started yet.
+   * Creates a node without starting it.
    *
-   * @param words of a {@link Program}, with its arguments
+   * @param words the command from {@link Program}, with its arguments
    */
   Node(Starter starter, String name, Network.Host host, int port, Path logs, List<String> words) {
     this.starter = starter;
@@ -52,7 +52,7 @@ public final class Node {
     return name;
   }
 
-  /** Where it keeps what it stores, if it does. */
+  /** Returns the data directory. */
   public Path data() {
     return data;
   }
@@ -61,12 +61,12 @@ public final class Node {
     return host;
   }
 
-  /** As verbs want to be told of it. */
+  /** Returns {@code host:port}, as subcommands expect it. */
   public String address() {
     return host.address() + ":" + port;
   }
 
-  /** Of its process, which has to have been started. */
+  /** Returns the pid. The process must have been started. */
   public long pid() {
     return Objects.requireNonNull(process).pid();
   }
@@ -74,22 +74,22 @@ public final class Node {
   /** Starts the process and does not wait for it. */
   public void launch() throws IOException {
     began = logged();
-    if (!Files.exists(log)) { // it is read before the process has got to that
+    if (!Files.exists(log)) { // the log may be read before the process creates it
       Files.createFile(log);
     }
     process = starter.start(command, log);
   }
 
   /**
-   * Waits until the node says that it runs.
+   * Waits until the node logs that it is running.
    *
-   * @throws IllegalStateException if it ends before, or takes too long
+   * @throws IllegalStateException if it exits first, or takes too long
    */
   public void awaitRunning() throws IOException, InterruptedException {
     await(RUNS);
   }
 
-  /** The same for any line. */
+  /** Waits until the node logs a matching line. */
   void await(Pattern line) throws IOException, InterruptedException {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
     while (!line.matcher(logFrom(began)).find()) {
@@ -100,12 +100,12 @@ public final class Node {
     }
   }
 
-  /** Runs it as a command that ends, and has to succeed. */
+  /** Runs the command to completion, and throws if it fails. */
   void runToEnd() throws IOException {
     starter.run(command, log);
   }
 
-  /** False if it still runs after that time. */
+  /** Waits for the process to exit; returns false on timeout. */
   public boolean awaitEnd(long seconds) throws InterruptedException {
     ProcessHandle p = process;
     try {
@@ -120,12 +120,12 @@ public final class Node {
     }
   }
 
-  /** How long the log is now, for {@link #logFrom}. */
+  /** Returns the current length of the log, for {@link #logFrom}. */
   public long logged() throws IOException {
     return Files.exists(log) ? Files.size(log) : 0;
   }
 
-  /** What was logged from there on. */
+  /** Returns the log from the given offset on. */
   public String logFrom(long position) throws IOException {
     byte[] all = Files.readAllBytes(log);
     int from = (int) Math.min(position, all.length);
@@ -157,7 +157,7 @@ public final class Node {
     }
   }
 
-  /** SIGTERM, and waits for its end. */
+  /** Sends SIGTERM, and waits for the exit. */
   public void terminate() throws InterruptedException {
     ProcessHandle p = process;
     if (p != null) {

@@ -25,10 +25,10 @@ final class Program {
           "-XX:MetaspaceSize=128m",
           "-Xmx512m");
 
-  /** Without the compiler that pays off after minutes only. */
+  /** Disables the optimizing compiler, which pays off only after minutes. */
   private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1";
 
-  // Tests run from classes, and name the node's jar and its cache by these.
+  // Tests run from class directories, and pass the node's jar and cache in these properties.
   private static final String JAR_PROPERTY = "troupe.bench.jar";
   private static final String CACHE_PROPERTY = "troupe.bench.cache";
 
@@ -68,7 +68,7 @@ final class Program {
     return words;
   }
 
-  /** The node's jar with all that it needs; none where this runs from classes. */
+  /** Returns the node's jar with dependencies; empty when running from class directories. */
   private static Optional<Path> packed(String classPath) {
     return Arrays.stream(classPath.split(File.pathSeparator, -1))
         .filter(part -> part.matches(".*/troupe-node-[^/]*-all\\.jar"))
@@ -95,8 +95,10 @@ final class Program {
     return Path.of(System.getProperty(CACHE_PROPERTY, trained));
   }
 
-  /** The JVM does not see that a jar was built anew, and would run what the earlier one had. */
+  /**
+   * Checks the cache's age. The JVM does not detect a rebuilt jar, and would run the old classes.
+   */
   private static boolean isNewer(Path cache, Path jar) {
-    return cache.toFile().lastModified() > jar.toFile().lastModified(); // 0 where there is none
+    return cache.toFile().lastModified() > jar.toFile().lastModified(); // 0 if the cache is missing
   }
 }

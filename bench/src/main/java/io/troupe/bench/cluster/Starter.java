@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Begins all processes of a run: a shell that was there before the mounts. This process has files
- * open in them, and a child of it would have to close them first, which waits for the very nodes
- * that are to be started.
+ * Starts all processes of a run from a shell that predates the mounts. A direct child would first
+ * have to close this process's open files on the mounts, which would wait for the very nodes that
+ * are being started.
  */
 final class Starter implements AutoCloseable {
   private static final String END = "end of command ";
@@ -32,25 +32,25 @@ final class Starter implements AutoCloseable {
   }
 
   /**
-   * Runs a short command of the system and waits for its end.
+   * Runs a short command and waits for it.
    *
-   * @throws IllegalStateException with what it said, where it fails
+   * @throws IllegalStateException with the command's output, if it fails
    */
   void run(List<String> words) throws IOException {
     say(quoted(words) + " < /dev/null 2>&1");
   }
 
-  /** Words without blanks in them. */
+  /** Runs a command whose arguments contain no spaces. */
   void run(String words) throws IOException {
     run(List.of(words.split(" ", -1)));
   }
 
-  /** The same with its output in a file. */
+  /** Runs a command, and appends its output to a file. */
   void run(List<String> words, Path log) throws IOException {
     say(quoted(words) + " < /dev/null >> " + quoted(List.of(log.toString())) + " 2>&1");
   }
 
-  /** Starts a process that goes on. */
+  /** Starts a background process. */
   ProcessHandle start(List<String> words, Path log) throws IOException {
     String command = quoted(words) + " < /dev/null >> " + quoted(List.of(log.toString())) + " 2>&1";
     long pid = Long.parseLong(say("( " + command + " & echo $! )"));

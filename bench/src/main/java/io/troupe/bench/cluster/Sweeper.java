@@ -6,14 +6,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ends every process in the network of a run, and removes the network and the mounts, also when
- * this process is killed: it is a process of its own, in a session of its own, which waits for the
- * end of its input.
+ * Kills all processes in a run's network, and removes the network and the mounts, even if this
+ * process is killed. It is a separate process in its own session that waits for EOF on its input.
  */
 final class Sweeper implements AutoCloseable {
   private static final long LIMIT_SECONDS = 60;
 
-  /** Arguments: what the names of the namespaces begin with, and where the mounts are. */
+  /** Its arguments are the prefix of the namespace names and the parent directory of the mounts. */
   private static final String SCRIPT =
       """
       cat > /dev/null
@@ -38,10 +37,10 @@ final class Sweeper implements AutoCloseable {
   }
 
   /**
-   * Waits from now on.
+   * Starts the watchdog.
    *
-   * @param prefix of the names of all network namespaces of this run
-   * @param mounts the directory below which all mounts are
+   * @param prefix the prefix of the names of this run's network namespaces
+   * @param mounts the directory that contains all mounts
    */
   static Sweeper begin(String prefix, Path mounts) throws IOException {
     return new Sweeper(
@@ -52,7 +51,7 @@ final class Sweeper implements AutoCloseable {
             .start());
   }
 
-  /** Returns when everything is gone. */
+  /** Triggers the cleanup and waits for it. */
   @Override
   public void close() throws IOException {
     process.getOutputStream().close();

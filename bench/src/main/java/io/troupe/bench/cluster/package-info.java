@@ -1,6 +1,6 @@
 /**
- * A cluster of real processes for a benchmark, in networks of its own, with mounts. Start with
- * {@link io.troupe.bench.cluster.Cluster}. Nothing of it stays when the benchmark is killed.
+ * A cluster of real processes and mounts for benchmarks, in private network namespaces. Start with
+ * {@link io.troupe.bench.cluster.Cluster}. It is cleaned up even if the benchmark is killed.
  */
 @NullMarked
 package io.troupe.bench.cluster;

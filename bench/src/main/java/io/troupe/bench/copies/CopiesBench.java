@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bench copies}: what it costs that content survives the loss of an OSD. */
+/** {@code bench copies}: measures the cost of data replication. */
 @Command(
     name = "copies",
     description =
@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
             + " /dev/fuse.",
     mixinStandardHelpOptions = true)
 public final class CopiesBench implements Callable<Integer> {
-  /** What is measured. */
+  /** The available measurements. */
   enum Work {
     REBUILD,
     WRITES,
@@ -55,7 +55,7 @@ public final class CopiesBench implements Callable<Integer> {
     try (Cluster cluster =
         Cluster.start(Cluster.Layout.FOR_SPEED, closed, scratch.root().toRealPath())) {
       Path three = volume(cluster, "three", 3);
-      // First: it goes by the sizes of segments, which deleted files leave as they are.
+      // Runs first because it relies on segment sizes, which do not shrink when files are deleted.
       if (works.contains(Work.REBUILD)) {
         new Rebuild(cluster, three, scratch.root()).run(mib, options.limit(10));
       }

@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** What OSDs have in memory while the files of a volume double, and double again. */
+/** Measures the memory use of OSDs while the number of files doubles repeatedly. */
 record Memory(Cluster cluster, Path mount) {
   private static final int STEPS = 4;
   private static final int IN_A_DIRECTORY = 500;
@@ -49,7 +49,7 @@ record Memory(Cluster cluster, Path mount) {
     }
   }
 
-  /** Collects first. */
+  /** Returns the OSD's heap histogram, after a garbage collection. */
   private static String histogram(Node osd) throws IOException, InterruptedException {
     Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
     Process process =

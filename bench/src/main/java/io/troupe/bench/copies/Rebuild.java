@@ -20,15 +20,15 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The OSD that has most is lost for good, once while nobody uses the volume and once under a
- * writer. How far the others are is seen from the sizes of their segments.
+ * Measures the recovery from the permanent loss of the fullest OSD, once while idle and once under
+ * a writer. Progress is derived from the segment sizes of the other OSDs.
  *
- * @param disk a directory on the disk that all of them use
+ * @param disk a directory on the disk that all OSDs use
  */
 record Rebuild(Cluster cluster, Path mount, Path disk) {
   private static final int FILE_MIB = 64;
 
-  /** Times as long as the writer is timed: until then it waits for compilers. */
+  /** The length of the JIT warm-up, as a multiple of the measured time. */
   private static final int WARMING = 6;
 
   private static final Duration LIMIT = Duration.ofMinutes(20);
@@ -37,15 +37,18 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
   /** Longer than a sync or a rest between bursts. */
   private static final Duration GAP = Duration.ofSeconds(2);
 
-  /** Of what the lost one had; segments may have holes, and the last sync is not seen. */
+  /**
+   * The share of the lost data that counts as complete, since segments may be sparse and the last
+   * sync is not visible.
+   */
   private static final double ENOUGH = 0.98;
 
   /**
-   * How it went.
+   * The timing of one recovery, in seconds.
    *
-   * @param waited from the removal of the OSD until the first bytes came
-   * @param took from then on
-   * @param copied the part of that in which bytes came; in the rest sets changed their members
+   * @param waited from the OSD's removal to the first copied bytes
+   * @param took from then until the end
+   * @param copied the part of that spent copying; the rest was membership changes
    */
   private record Outcome(long mib, double waited, double took, double copied) {
     double speed() {
@@ -60,9 +63,9 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
   }
 
   /**
-   * Tells both.
+   * Runs and reports both measurements.
    *
-   * @param before for so long the writer is timed without a rebuild
+   * @param before how long the writer is measured before the recovery
    */
   void run(int mib, Duration before) throws IOException, InterruptedException {
     for (int i = 0; i < Math.ceilDiv(mib, FILE_MIB); i++) {
@@ -74,7 +77,7 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
 
   private void atRest() throws IOException, InterruptedException {
     Node victim = fullest();
-    Path plain = disk.resolve("plain"); // stays: a disk may be faster where something was before
+    Path plain = disk.resolve("plain"); // deleted later, since reused disk blocks may be faster
     double speed = Writes.large(plain, (int) (bytes(victim) / Writes.MIB));
     Outcome outcome = new Loss(victim).await();
     System.out.printf(
@@ -111,7 +114,7 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
     return cluster.osds().stream().max(Comparator.comparingLong(Rebuild::bytes)).orElseThrow();
   }
 
-  /** By an empty one. */
+  /** Replaces the lost OSD with an empty one. */
   private void replace(Node victim) throws IOException, InterruptedException {
     cluster.awaitCopies();
     Scratch.delete(victim.data());
@@ -127,14 +130,14 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
     return bytes(sets(osd));
   }
 
-  /** Files come and go meanwhile. */
+  /** Returns the size of a tree whose files may change concurrently. */
   private static long bytes(File file) {
     File[] inside = file.listFiles();
     return inside == null ? file.length() : Arrays.stream(inside).mapToLong(Rebuild::bytes).sum();
   }
 
   private final class Loss {
-    /** Where the sets of the lost one may get copies. */
+    /** The directories that may receive replicas of the lost OSD's sets. */
     private final List<File> coming = new ArrayList<>();
 
     private final long removedAt;
@@ -145,7 +148,7 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
       for (String set : Objects.requireNonNull(sets(victim).list())) {
         List<File> copies = cluster.osds().stream().map(n -> new File(sets(n), set)).toList();
         copies.stream().filter(c -> bytes(c) < Writes.MIB).forEach(coming::add);
-        // The smallest: a member may still have segments that nobody needs.
+        // Use the smallest replica, since a member may still have obsolete segments.
         lost +=
             copies.stream().mapToLong(Rebuild::bytes).filter(b -> b >= Writes.MIB).min().orElse(0);
       }

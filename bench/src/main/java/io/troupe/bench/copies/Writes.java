@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 
-/** Files that are written from their beginning on, by one thread. Each piece has its number. */
+/** Writes files sequentially from one thread. Each chunk contains its index. */
 final class Writes {
   static final int MIB = 1 << 20;
 
@@ -33,7 +33,7 @@ final class Writes {
         new Figure("p99", Unit.MICROSECONDS, watch.microsAt(0.99)));
   }
 
-  /** 4 KiB at a time, each with an fsync, to a file that is removed in the end. */
+  /** Writes and fsyncs 4 KiB at a time, and finally deletes the file. */
   static Stopwatch small(Path directory, Duration limit, BooleanSupplier goesOn)
       throws IOException {
     Path path = directory.resolve("small");
@@ -60,7 +60,7 @@ final class Writes {
     return List.of(new Figure("", Unit.MEBIBYTES, speed));
   }
 
-  /** 1 MiB at a time with one fsync; returns how many in a second. */
+  /** Writes 1 MiB at a time with one final fsync, and returns the MiB per second. */
   static double large(Path path, int mib) throws IOException {
     ByteBuffer piece = piece(MIB);
     long begun = System.nanoTime();

@@ -1,6 +1,6 @@
 /**
- * {@code bench copies}: what three copies of content cost, how fast those of a lost OSD are made
- * anew, and what memory an OSD needs.
+ * {@code bench copies}: the cost of three data replicas, the recovery speed after the loss of an
+ * OSD, and an OSD's memory use.
  */
 @NullMarked
 package io.troupe.bench.copies;

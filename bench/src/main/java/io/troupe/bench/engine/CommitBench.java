@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code bench commit}: what durability costs, and what the engine adds to it. */
+/** {@code bench commit}: measures the cost of a sync, and the engine's overhead on top of it. */
 @Command(
     name = "commit",
     description =

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The engine's commits; every key is written once, so that the store's size tells what is there.
+ * Measures the engine's commits. Every key is written once, so the record count verifies the store.
  */
 final class EngineCommits implements AutoCloseable {
   private static final String INDEX = "bench";
@@ -89,7 +89,7 @@ final class EngineCommits implements AutoCloseable {
     return figures;
   }
 
-  /** One thread that waits for the oldest of so many commits only. */
+  /** Keeps the given number of commits in flight from one thread. */
   List<Figure> window(int commits, Duration limit) throws Exception {
     long first = next.get();
     Deque<Future<Long>> flying = new ArrayDeque<>(commits);
@@ -118,7 +118,7 @@ final class EngineCommits implements AutoCloseable {
     }
   }
 
-  /** Everything that was acknowledged is there after the store was opened again. */
+  /** Verifies that all acknowledged records exist after the store is reopened. */
   void verifyAll() throws IOException {
     store.close();
     store = Store.open(directory, StoreOptions.defaults());

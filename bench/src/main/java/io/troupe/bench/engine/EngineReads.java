@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
-/** The engine's records, most of them in tables, with a cache that takes all of their blocks. */
+/** An LSM store with most records in tables, and a cache that holds all their blocks. */
 record EngineReads(Store store, Index index) implements Lookup, AutoCloseable {
   private static final int BATCH = 1_000;
   private static final long WAIT_SECONDS = 30;

@@ -3,10 +3,10 @@ package io.troupe.bench.engine;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
-/** Ordered records to read. */
+/** An ordered key-value store that the lookup benchmark reads. */
 interface Lookup {
   Optional<byte[]> get(byte[] key);
 
-  /** All of them, in order. */
+  /** Visits all records in key order. */
   void scan(BiConsumer<byte[], byte[]> each);
 }

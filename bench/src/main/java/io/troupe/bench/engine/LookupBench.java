@@ -11,7 +11,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code bench lookup}: what levels, blocks and versions cost a reader who finds them in memory.
+ * {@code bench lookup}: measures the overhead of levels, blocks and versions for fully cached
+ * reads.
  */
 @Command(
     name = "lookup",

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 
-/** The same reads of whichever records. */
+/** Runs the same gets and scans against any store. */
 final class LookupWork {
   private static final int MAX_GETS = 500_000;
 

@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 
-/** The limit of reads: an ordered map in memory. */
+/** The baseline for reads: an ordered in-memory map. */
 record MapReads(ConcurrentSkipListMap<byte[], byte[]> map) implements Lookup {
   static MapReads load(int records) {
     ConcurrentSkipListMap<byte[], byte[]> map =

@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The limit: appends into a file whose blocks are there and written, so that an fdatasync has no
- * metadata to write. Each append carries its number in front and behind.
+ * The baseline for commits: appends to a prewritten file, so that fdatasync has no metadata to
+ * write. Each append begins and ends with its number.
  */
 final class RawAppends implements AutoCloseable {
   private static final int FILE_BYTES = 128 << 20;
 
-  /** More at a time makes large folios, in which a small write takes longer. */
+  /** Larger chunks create large folios, in which small writes are slower. */
   private static final int CHUNK = 64 << 10;
 
   private final FileChannel file;
@@ -49,7 +49,7 @@ final class RawAppends implements AutoCloseable {
         new Figure("p50", Unit.MICROSECONDS, watch.microsAt(0.5)));
   }
 
-  /** So many commits an fdatasync: what the best of groupings could come to. */
+  /** Syncs once per the given number of commits, which models ideal group commit. */
   List<Figure> groups(int commits, Duration limit) throws IOException {
     Stopwatch watch = appends(commits * Records.BYTES, limit);
     return List.of(new Figure("", Unit.COMMITS, watch.perSecond() * commits));
@@ -71,7 +71,7 @@ final class RawAppends implements AutoCloseable {
     return watch;
   }
 
-  /** Threads of which each appends and syncs for itself. */
+  /** Runs threads that append and sync independently. */
   List<Figure> threads(int threads, int records, Duration limit) throws Exception {
     int bytes = records * Records.BYTES;
     AtomicInteger next = new AtomicInteger();

@@ -2,17 +2,17 @@ package io.troupe.bench.engine;
 
 import java.nio.ByteBuffer;
 
-/** Records by number, of the size that metadata has. */
+/** Generates numbered records of a typical metadata size. */
 final class Records {
   static final int KEY_BYTES = 16;
   static final int VALUE_BYTES = 256;
 
-  /** What one takes in a log, about: key, value, lengths. */
+  /** The approximate size of a record in a log: key, value and lengths. */
   static final int BYTES = KEY_BYTES + VALUE_BYTES + 16;
 
   private Records() {}
 
-  /** Spread over the key space, as inode numbers and names are. */
+  /** Returns a key. Keys are spread over the key space, like inode numbers and names. */
   static byte[] key(long number) {
     return ByteBuffer.allocate(KEY_BYTES)
         .putLong(number * 0x9e3779b97f4a7c15L)

@@ -10,7 +10,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Threads that commit beside each other. */
+/** Measures commits from several concurrent threads. */
 final class Threads {
   private static final int MAX_OPERATIONS = 1_000_000;
 

@@ -1,4 +1,7 @@
-/** The LSM engine alone: its commits beside the disk, its reads beside a map in memory. */
+/**
+ * Benchmarks of the LSM engine alone: commits against the raw disk, and reads against an in-memory
+ * map.
+ */
 @NullMarked
 package io.troupe.bench.engine;
 

@@ -4,9 +4,9 @@ import io.troupe.bench.report.Scratch;
 import io.troupe.bench.report.Unit;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** A journal's writers, each of an entity of its own, that wait for every batch. */
+/** Measures journal writers that each append to their own entity and wait for every batch. */
 final class AppendWork implements Work {
-  /** What fits into the bare log. */
+  /** The capacity of the baseline log. */
   private static final long MAX_EVENTS = 1_500_000;
 
   private final boolean sync;

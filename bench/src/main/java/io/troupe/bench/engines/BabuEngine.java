@@ -11,15 +11,15 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
- * BabuDB, which no registry has: its classes come from a jar that is named when this runs, and are
- * called by reflection. With {@link Setup#sync} off it acknowledges before it has written, which is
- * less than the others promise.
+ * Adapts BabuDB. It is in no package registry, so it is loaded from a jar given at run time and
+ * called by reflection. With {@link Setup#sync} off it acknowledges before it writes, a weaker
+ * guarantee than the other engines give.
  */
 final class BabuEngine implements Engine {
   private static final String PACKAGE = "org.xtreemfs.babudb.";
   private static final int LOG_BYTES = 256 << 20;
 
-  /** What a request carries along for its listener, of which there is none. */
+  /** The request context for listeners, which are not used. */
   private static final Object CONTEXT = "";
 
   private final URLClassLoader classes;
@@ -72,7 +72,7 @@ final class BabuEngine implements Engine {
     p.setProperty("babudb.baseDir", setup.directory().resolve("db").toString());
     p.setProperty("babudb.logDir", setup.directory().resolve("log").toString());
     p.setProperty("babudb.sync", setup.sync() ? "FDATASYNC" : "ASYNC");
-    // Callers do the work: handing a lookup to a thread of its own costs it more than the lookup.
+    // Run on the caller's thread: a handoff to a worker costs more than a lookup.
     p.setProperty("babudb.worker.numThreads", "0");
     p.setProperty("babudb.maxLogfileSize", String.valueOf(LOG_BYTES));
     p.setProperty("babudb.checkInterval", "1");

@@ -14,14 +14,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The limit of appends: records into a file whose blocks are there and zero, and one sync for all
- * that came during the last one. Who finds nobody writing writes for all, and hands over to the
- * first who came meanwhile. It checks nothing and finds nothing, except by a walk over everything.
+ * The baseline for appends: a log in a zero-filled file, with group commit. A writer that finds no
+ * leader writes for the whole group, and then makes the first new waiter the leader. There are no
+ * checksums and no index.
  */
 final class BareLog implements Engine {
   private static final int FILE_BYTES = 512 << 20;
 
-  /** More at a time makes large folios, in which a small write takes 4 µs instead of 1. */
+  /** Larger chunks create large folios, in which a small write takes 4 µs instead of 1. */
   private static final int FILL_BYTES = 64 << 10;
 
   private static final int GROUP_BYTES = 4 << 20;
@@ -149,7 +149,7 @@ final class BareLog implements Engine {
     throw new UnsupportedOperationException("a log has no index");
   }
 
-  /** In the order of their writing, whatever the range. */
+  /** Visits all records in write order, ignoring the range. */
   @Override
   public void scan(byte[] from, byte[] to, Visitor visitor) throws IOException {
     ByteBuffer bytes = file.map(FileChannel.MapMode.READ_ONLY, 0, end);

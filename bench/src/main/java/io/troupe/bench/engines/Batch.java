@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Puts and deletes that are written together; nobody changes the arrays afterwards. */
+/** Puts and deletes that are written together. The arrays must not be modified afterwards. */
 record Batch(List<Operation> operations) {
-  /** No value: a delete. */
+  /** A put, or a delete if the value is null. */
   record Operation(byte[] key, byte @Nullable [] value) {}
 
   Batch() {

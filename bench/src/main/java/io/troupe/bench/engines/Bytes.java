@@ -5,9 +5,9 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/** Keys and values out of numbers, the same in every process. */
+/** Derives keys and values from numbers, identically in every process. */
 final class Bytes {
-  /** A number as {@code number} writes it. */
+  /** The size of an encoded number. */
   static final int NUMBER_BYTES = 9;
 
   static final int MIN_VALUE = 64;
@@ -16,12 +16,12 @@ final class Bytes {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-  /** Every second word of a value, as names and small numbers repeat in what people store. */
+  /** Fill every second word of a value, to mimic the repetition in real data. */
   private static final long[] WORDS = {0, 0x6e6f6974616d7266L, 0x0000000100000001L, -1};
 
   private Bytes() {}
 
-  /** Spreads numbers over all numbers; no two become one. */
+  /** A bijective 64-bit hash. */
   static long mix(long number) {
     long z = number + 0x9e3779b97f4a7c15L;
     z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
@@ -29,7 +29,7 @@ final class Bytes {
     return z ^ (z >>> 31);
   }
 
-  /** Seven bits a byte, highest first: the lower 63 bits, ordered as numbers are. */
+  /** Encodes the lower 63 bits with seven bits per byte, big endian, which preserves the order. */
   static void number(byte[] into, int at, long number) {
     for (int i = NUMBER_BYTES - 1; i >= 0; i--) {
       into[at + i] = (byte) (number & 0x7f);
@@ -37,14 +37,14 @@ final class Bytes {
     }
   }
 
-  /** Behind every key that starts with the prefix. */
+  /** Returns an upper bound of all keys with the prefix. */
   static byte[] behind(byte[] prefix) {
     byte[] end = Arrays.copyOf(prefix, prefix.length + 64);
     Arrays.fill(end, prefix.length, end.length, (byte) 0x7f);
     return end;
   }
 
-  /** 64 to 400 bytes, of which about two thirds remain when they are compressed. */
+  /** Returns 64 to 400 bytes that compress to about two thirds. */
   static byte[] value(long number) {
     long random = mix(number);
     return value(number, MIN_VALUE + (int) ((random >>> 1) % (MAX_VALUE - MIN_VALUE + 1)));
@@ -63,7 +63,7 @@ final class Bytes {
     return value;
   }
 
-  /** What values are summed up by. */
+  /** Returns a value's contribution to a scan's checksum. */
   static long sum(byte[] value) {
     return (long) LONG.get(value, 0);
   }

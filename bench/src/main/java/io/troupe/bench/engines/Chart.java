@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Lines over sizes as an SVG picture: one panel a measure, both axes logarithmic. */
+/** An SVG line chart over data set sizes, with one panel per metric and logarithmic axes. */
 final class Chart {
   private static final int WIDTH = 300;
   private static final int HEIGHT = 220;
@@ -16,7 +16,6 @@ final class Chart {
   private static final List<String> COLOURS =
       List.of("#1f6feb", "#d1570a", "#1a7f37", "#8250df", "#bf3989", "#57606a", "#9a6700");
 
-  /** One place on a line. */
   record Point(double x, double y) {}
 
   private final List<String> titles = new ArrayList<>();
@@ -43,7 +42,7 @@ final class Chart {
     return svg.append("</svg>\n").toString();
   }
 
-  /** The smallest and the largest of something, on a logarithmic axis. */
+  /** Maps a range of values logarithmically to coordinates. */
   private record Axis(double low, double high, double from, double to) {
     double at(double value) {
       double span = Math.log(high / low);

@@ -3,7 +3,7 @@ package io.troupe.bench.engines;
 import io.troupe.bench.report.WrongResult;
 import java.util.Arrays;
 
-/** Counts and sums up what a scan meets, and that it is in order. */
+/** Verifies the count, the checksum and optionally the order of the entries of a scan. */
 final class Check implements Engine.Visitor {
   private final boolean ordered;
   private byte[] last = {};

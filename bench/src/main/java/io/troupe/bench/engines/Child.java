@@ -8,13 +8,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** The process that carries one work out with one engine; {@link Process} starts it. */
+/** The child process that runs one workload on one engine. {@link Launcher} starts it. */
 public final class Child {
   private static final String FILL = "fill";
 
   private Child() {}
 
-  /** What {@link #main} understands again. */
+  /** Returns the arguments for {@link #main}. */
   static List<String> arguments(String work, Setup setup) {
     return List.of(
         work,
@@ -29,10 +29,10 @@ public final class Child {
     return arguments(FILL, setup);
   }
 
-  /** An exception ends the process with 1, as it should. */
+  /** Runs the workload. An exception ends the process with exit code 1. */
   public static void main(String[] args) throws Exception {
     PrintStream figuresOut = System.out;
-    // Engines that talk do not talk in between.
+    // Keep the engines' own output out of the results.
     System.setOut(System.err);
     Setup setup = setup(Arrays.asList(args));
     Figures figures = new Figures(figuresOut);
@@ -43,7 +43,7 @@ public final class Child {
     WorkKind work = WorkKind.of(args[0]).orElseThrow();
     work.work().run(setup, figures);
     figures.add("memory, " + work.label(), Unit.SPACE, peak());
-    // Some engines leave threads behind that would keep the process.
+    // Some engines leave threads behind that would keep the process alive.
     System.exit(0);
   }
 

@@ -4,8 +4,8 @@ import io.troupe.bench.report.Unit;
 import io.troupe.bench.report.WrongResult;
 
 /**
- * Files that are soon gone: each has three records, is deleted when ten thousand others have come,
- * and the last ones at the end. Ten files are created and as many deleted in a batch.
+ * Measures short-lived files of three records each. A file is deleted after ten thousand further
+ * creates, or at the end. Each batch creates ten files and deletes ten.
  */
 final class ChurnWork implements Work {
   private static final int DIRECTORIES = 16;

@@ -6,9 +6,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Threads that do the same until a time; the last one's end counts. */
+/** Runs a task on several threads until a deadline, and measures until the last one finishes. */
 final class Crew {
-  /** One thread's part. */
+  /** The task of one thread. */
   interface Part {
     /** Returns how many operations it has done. */
     long run(int thread, long deadline) throws Exception;
@@ -16,7 +16,7 @@ final class Crew {
 
   private Crew() {}
 
-  /** Operations a second of all of them. */
+  /** Returns the total operations per second. */
   static double run(int threads, long nanos, Part part) throws Exception {
     try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
       long begun = System.nanoTime();

@@ -1,9 +1,10 @@
 package io.troupe.bench.engines;
 
 /**
- * The records that are loaded once and read by several works, by number: a third in directories of
- * 100,000 (or a quarter of all, when there are fewer), a third in directories of 1,000, the rest in
- * directories of 10. A key is the directory's number, the record's, and a name of some length.
+ * The numbered records that are loaded once and read by several workloads. About a third are in
+ * directories of 100,000 entries (at most a quarter of all records), a third in directories of
+ * 1,000, and the rest in directories of 10. A key consists of the directory number, the record
+ * number and a name of varying length.
  */
 final class DataSet {
   private static final int BIG = 100_000;
@@ -53,7 +54,7 @@ final class DataSet {
     this.stride = coprime;
   }
 
-  /** Another order of the numbers below {@link #records}. */
+  /** Permutes the numbers below {@link #records}. */
   long shuffled(long number) {
     return Math.floorMod(number * stride + records / 3, records);
   }
@@ -69,12 +70,12 @@ final class DataSet {
     return record < middle.behind() ? middle.directoryOf(record) : small.directoryOf(record);
   }
 
-  /** Numbers from {@link #records} on are those of records to come. */
+  /** Returns a record's key. Numbers from {@link #records} on are for records added later. */
   byte[] key(long record) {
     return key(directoryOf(record), record);
   }
 
-  /** A key that is not there, between keys that are. */
+  /** Returns a missing key that sorts between existing ones. */
   byte[] absentKey(long record) {
     return key(directoryOf(record), record + ABSENT);
   }

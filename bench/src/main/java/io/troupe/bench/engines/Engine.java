@@ -6,22 +6,22 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered store as the works see it. Thread-safe. How durable a write is was said when it was
- * opened ({@link Setup#sync}). Keys have bytes from 0 to 127 only, since one of the stores orders
- * them as signed.
+ * An ordered key-value store under benchmark. Thread-safe. The durability of writes is chosen when
+ * it is opened ({@link Setup#sync}). Key bytes are 0 to 127 only, since one store compares them as
+ * signed.
  */
 interface Engine extends AutoCloseable {
-  /** Takes one entry; both arrays are its own. */
+  /** Receives one entry, and may keep both arrays. */
   interface Visitor {
     void accept(byte[] key, byte[] value);
   }
 
-  /** Returns when the batch is as durable as was asked for. */
+  /** Writes a batch, and returns when it has the configured durability. */
   void write(Batch batch) throws Exception;
 
   /**
-   * The same for who has more to write and need not know yet: returns when the engine can take the
-   * next one, the stage completes when the batch is written.
+   * Writes asynchronously. Returns when the engine can accept the next batch; the stage completes
+   * when this one is written.
    */
   default CompletionStage<?> submit(Batch batch) throws Exception {
     write(batch);
@@ -30,10 +30,10 @@ interface Engine extends AutoCloseable {
 
   byte @Nullable [] get(byte[] key) throws Exception;
 
-  /** All entries from one key to another, the latter excluded, in order. */
+  /** Visits the entries from {@code from} inclusive to {@code to} exclusive, in order. */
   void scan(byte[] from, byte[] to, Visitor visitor) throws Exception;
 
-  /** Returns when all background work on what was written is done. */
+  /** Waits until all background work for the previous writes is done. */
   void settle() throws Exception;
 
   @Override

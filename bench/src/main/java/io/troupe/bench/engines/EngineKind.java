@@ -4,7 +4,7 @@ import java.nio.file.Files;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The contestants. */
+/** The engines that can be compared. */
 enum EngineKind {
   TROUPE("troupe"),
   ROCKSDB("rocksdb"),
@@ -37,7 +37,10 @@ enum EngineKind {
     };
   }
 
-  /** A log has no index, and files without compression matter to who reads them. */
+  /**
+   * Whether the engine runs a workload. The log has no index, and uncompressed files matter only
+   * for reads.
+   */
   boolean takesPartIn(WorkKind work) {
     return switch (this) {
       case LOG -> work == WorkKind.APPEND_SYNC || work == WorkKind.APPEND_OS;

@@ -22,7 +22,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code bench engines}: where our engine stands among others, and beside its goals. */
+/** {@code bench engines}: compares the LSM engine with other engines and with its targets. */
 @Command(
     name = "engines",
     description =
@@ -138,7 +138,7 @@ public final class EnginesBench implements Callable<Integer> {
         Optional.ofNullable(babudb));
   }
 
-  /** One round: work by work, all engines in turn. */
+  /** One round, which runs each workload on all engines in turn. */
   private final class Round {
     private final Path directory;
     private final Launcher launcher;
@@ -185,7 +185,7 @@ public final class EnginesBench implements Callable<Integer> {
       }
     }
 
-    /** Without figures, for who did not ask for them. */
+    /** Loads the data set without reporting, if the load workload was not selected. */
     private void load(EngineKind engine, Path own) throws Exception {
       RunOptions.say("loading, " + engine.label());
       List<Figures.Line> unused = launcher.run(WorkKind.LOAD, setup(engine, own, records));

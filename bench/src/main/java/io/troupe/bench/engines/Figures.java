@@ -4,12 +4,12 @@ import io.troupe.bench.report.Unit;
 import java.io.PrintStream;
 import java.util.Optional;
 
-/** What a process has measured, a line of its output each. */
+/** Prints a child process's measurements, one per line. */
 record Figures(PrintStream out) {
   private static final String MARK = "figure";
   private static final String READY = "ready";
 
-  /** A line as the other side reads it. */
+  /** A measurement as the parent process parses it. */
   record Line(String name, Unit unit, double value) {}
 
   void add(String name, Unit unit, double value) {
@@ -17,7 +17,7 @@ record Figures(PrintStream out) {
     out.flush();
   }
 
-  /** Says that the process may be killed. */
+  /** Signals that the process may be killed. */
   void ready() {
     out.println(READY);
     out.flush();
@@ -27,7 +27,7 @@ record Figures(PrintStream out) {
     return line.equals(READY);
   }
 
-  /** Nothing for what others have printed. */
+  /** Parses a measurement; empty for any other output. */
   static Optional<Line> parse(String line) {
     String[] parts = line.split("\t", -1);
     return parts.length == 4 && parts[0].equals(MARK)

@@ -9,11 +9,11 @@ import java.util.OptionalDouble;
 import java.util.regex.Pattern;
 
 /**
- * What our engine has to come to in a row.
+ * The LSM engine's target for some result rows.
  *
- * @param rows which rows
- * @param peers the best of those that there are counts
- * @param factor how many times as good as that peer, where 2 is half of the time or space
+ * @param rows matches the row names
+ * @param peers the engines to compare with; the best one that ran counts
+ * @param factor the required ratio to that peer; 2 means half the time or space
  */
 record Goal(Pattern rows, List<EngineKind> peers, double factor) {
   private static final List<EngineKind> LOG = List.of(EngineKind.LOG);
@@ -22,7 +22,7 @@ record Goal(Pattern rows, List<EngineKind> peers, double factor) {
   private static final List<EngineKind> BEST_READERS =
       List.of(EngineKind.ROCKSDB, EngineKind.ROCKSDB_MAPPED, EngineKind.BABUDB);
 
-  /** Seconds within which a store opens, whatever others need. */
+  /** The absolute target for opening a store. */
   private static final double OPEN_SECONDS = 0.2;
 
   private static final Pattern OPEN = Pattern.compile("open after a kill");
@@ -43,14 +43,14 @@ record Goal(Pattern rows, List<EngineKind> peers, double factor) {
           goal("replay, .*", ROCKSDB, 1.3),
           goal("memory, .*", ROCKSDB, 1));
 
-  /** How a row stands to its goal; from 1 on it is reached. */
+  /** A result relative to its target. A value of 1 or more meets it. */
   record Standing(String text, double reached) {}
 
   private static Goal goal(String rows, List<EngineKind> peers, double factor) {
     return new Goal(Pattern.compile(rows), peers, factor);
   }
 
-  /** Nothing where there is no goal, or nobody to compare with. */
+  /** Evaluates a row; empty if it has no target or no peer has run. */
   static List<Standing> of(String row, Unit unit, Map<EngineKind, Double> values) {
     Double ours = values.get(EngineKind.TROUPE);
     if (ours == null) {

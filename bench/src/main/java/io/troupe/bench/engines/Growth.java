@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiFunction;
 
-/** The same few operations at several sizes of the data set. */
+/** Measures the same operations at several data set sizes. */
 final class Growth {
   private final List<EngineKind> engines;
   private final Map<String, Map<String, List<Chart.Point>>> curves = new LinkedHashMap<>();
@@ -20,7 +20,7 @@ final class Growth {
     this.engines = engines;
   }
 
-  /** One engine and one size has the disk at a time. */
+  /** Runs all sizes, with only one data set on disk at a time. */
   void run(
       List<Long> sizes,
       Path directory,

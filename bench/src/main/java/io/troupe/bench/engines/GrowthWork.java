@@ -4,7 +4,7 @@ import io.troupe.bench.report.Unit;
 import io.troupe.bench.report.WrongResult;
 import java.util.SplittableRandom;
 
-/** What a get, an entry of a scan and an append cost in the data set, for the curve over sizes. */
+/** Measures the cost of a get, a scanned entry and an append at one data set size. */
 final class GrowthWork implements Work {
   private static final long JOURNAL = 1L << 40;
   private static final int BATCH = 10;

@@ -1,6 +1,6 @@
 package io.troupe.bench.engines;
 
-/** Events by the entity that they are of and their number, with values of a small stock. */
+/** Generates events keyed by entity and sequence number, with values from a small pool. */
 final class Journal {
   private static final int STOCK = 1 << 12;
 
@@ -35,7 +35,7 @@ final class Journal {
     return (int) (entity * 31 + number) & (STOCK - 1);
   }
 
-  /** So many events of one entity, in one batch. */
+  /** Returns a batch of consecutive events of one entity. */
   Batch batch(long entity, long first, int count) {
     Batch batch = new Batch();
     for (long n = first; n < first + count; n++) {

@@ -10,13 +10,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Starts {@link Child}ren, all with the same flags, and reads what they tell.
+ * Starts {@link Child} processes with identical flags, and reads their measurements.
  *
- * @param jvmOptions further ones, such as a profiler's
- * @param limitSeconds what takes longer is ended
+ * @param jvmOptions additional options, such as a profiler's
+ * @param limitSeconds the time after which a process is killed
  */
 record Launcher(List<String> jvmOptions, long limitSeconds) {
-  /** The node's, and what LMDB's binding wants to look into. */
+  /** The node's flags, plus the module access that LMDB's binding needs. */
   private static final List<String> FLAGS =
       List.of(
           "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
@@ -27,7 +27,7 @@ record Launcher(List<String> jvmOptions, long limitSeconds) {
           "-XX:+UseSerialGC",
           "-Xmx2g");
 
-  /** A child that did not come to its end. */
+  /** A child process did not finish successfully. */
   static final class Failed extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -47,7 +47,7 @@ record Launcher(List<String> jvmOptions, long limitSeconds) {
     return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
   }
 
-  /** What the work came to. */
+  /** Runs a workload, and returns its measurements. */
   List<Figures.Line> run(WorkKind work, Setup setup) throws Exception {
     if (work == WorkKind.OPEN) {
       fillAndKill(setup);

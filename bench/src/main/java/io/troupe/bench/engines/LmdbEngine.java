@@ -12,12 +12,12 @@ import org.lmdbjava.EnvFlags;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.Txn;
 
-/** LMDB by lmdbjava: a B+ tree that is copied on write, and mapped; the cache is the system's. */
+/** Adapts LMDB through lmdbjava: a memory-mapped copy-on-write B+ tree that uses the page cache. */
 final class LmdbEngine implements Engine {
   private static final long MAP_BYTES = 64L << 30;
   private static final int BUFFER_BYTES = 4096;
 
-  /** What a thread needs again and again. */
+  /** A thread's reusable buffers and read transaction. */
   private final class Tools {
     final ByteBuffer key = ByteBuffer.allocateDirect(BUFFER_BYTES);
     final ByteBuffer value = ByteBuffer.allocateDirect(BUFFER_BYTES);

@@ -5,7 +5,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletionStage;
 
-/** Puts the data set in, in an order that is not that of the keys, until the engine is at rest. */
+/**
+ * Loads the data set in shuffled order, and measures until the engine's background work is done.
+ */
 final class LoadWork implements Work {
   private static final int BATCH = 1_000;
   private static final int IN_FLIGHT = 8;

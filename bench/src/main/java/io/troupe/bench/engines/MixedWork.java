@@ -6,15 +6,15 @@ import java.util.SplittableRandom;
 import org.HdrHistogram.Histogram;
 
 /**
- * Two threads that read the data set and write beside it, one record at a time: every other write
- * replaces a record, the others add one.
+ * Two threads alternate reads and single-record writes on the data set. Half of the writes replace
+ * a record, and the others insert one.
  */
 final class MixedWork implements Work {
   private static final int THREADS = 2;
 
   /**
-   * Code is compiled and memory is warm after the first part; the second one has several memtables
-   * flushed and tables merged, so that the tails are those of a store that runs.
+   * The warm-up compiles the code and fills the caches. The measured phase spans several flushes
+   * and compactions, so that tail latencies reflect the steady state.
    */
   private static final double WARM_UP_SHARE = 10;
 
@@ -22,7 +22,7 @@ final class MixedWork implements Work {
   private static final long ADDED_APART = 1L << 32;
   private static final int DIGITS = 3;
 
-  /** What one thread has done and how long it took, in nanoseconds. */
+  /** One thread's inserts and its latencies in nanoseconds. */
   private static final class Hand {
     final Histogram reads = new Histogram(DIGITS);
     final Histogram writes = new Histogram(DIGITS);

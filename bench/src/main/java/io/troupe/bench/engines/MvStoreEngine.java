@@ -10,8 +10,8 @@ import org.h2.mvstore.type.ByteArrayDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * H2's MVStore: a B tree that is copied on write, of chunks in one file. A commit writes what
- * changed in all threads, so that one waits for another's instead of its own.
+ * Adapts H2's MVStore: a copy-on-write B-tree stored as chunks in one file. A commit writes the
+ * changes of all threads, so a thread can share another thread's commit.
  */
 final class MvStoreEngine implements Engine {
   private final MVStore store;
@@ -39,7 +39,7 @@ final class MvStoreEngine implements Engine {
             .cacheSize((int) (Setup.CACHE_BYTES >> 20))
             .autoCommitBufferSize((int) (setup.memtableBytes() >> 10))
             .open();
-    // Space of chunks that nobody needs is used again at once: there is no older reader.
+    // Reuse the space of obsolete chunks at once, since there are no readers of old versions.
     store.setRetentionTime(0);
     store.setVersionsToKeep(0);
     return new MvStoreEngine(store, setup.sync());
@@ -75,7 +75,7 @@ final class MvStoreEngine implements Engine {
     committed = upTo;
   }
 
-  /** Left to the store, which writes when it has collected enough. */
+  /** Applies the batch, and lets the store commit when its buffer is full. */
   @Override
   public CompletionStage<?> submit(Batch batch) {
     long unused = apply(batch);

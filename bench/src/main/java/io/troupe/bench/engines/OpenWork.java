@@ -4,8 +4,8 @@ import io.troupe.bench.report.Unit;
 import io.troupe.bench.report.WrongResult;
 
 /**
- * Opens what a killed process has left: 64 MiB of log, all of it acknowledged as durable. Another
- * store is opened and closed before, so that no classes are loaded in the time that counts.
+ * Measures opening the store of a killed process, with 64 MiB of synced log. Another store is
+ * opened and closed first, to keep class loading out of the measurement.
  */
 final class OpenWork implements Work {
   static final int BATCH = 100;
@@ -21,7 +21,7 @@ final class OpenWork implements Work {
     return events - events % BATCH;
   }
 
-  /** The part that is killed: it waits for that. */
+  /** Fills the store, and waits to be killed. */
   static void fill(Setup setup, Figures figures) throws Exception {
     Engine engine = left(setup).open();
     Journal journal = new Journal();
@@ -29,7 +29,7 @@ final class OpenWork implements Work {
       engine.write(journal.batch(entity(n), n, BATCH));
     }
     figures.ready();
-    // The end of its input is the end of who should have killed it.
+    // EOF means that the parent has exited without killing this process.
     while (System.in.read() >= 0) {}
   }
 

@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** All figures of all engines: medians over the rounds, beside the goals. */
+/** The results of all engines: medians over the rounds, with the targets. */
 final class Outcome {
   /** One line of the table. */
   private record Row(String name, Unit unit, Map<EngineKind, List<Double>> rounds) {
@@ -44,7 +44,6 @@ final class Outcome {
         .add(line.value());
   }
 
-  /** For people. */
   String table() {
     List<List<String>> lines = new ArrayList<>();
     List<String> head = new ArrayList<>(List.of("", "unit"));
@@ -66,7 +65,6 @@ final class Outcome {
     return Report.aligned(lines);
   }
 
-  /** For machines. */
   String json(int rounds, long records) {
     List<Object> all = new ArrayList<>();
     for (Row row : rows.values()) {

@@ -4,9 +4,9 @@ import io.troupe.bench.report.Unit;
 import io.troupe.bench.report.WrongResult;
 import java.util.SplittableRandom;
 
-/** Gets of the data set: of one percent of it, of all, of what is not there. */
+/** Measures gets of a hot 1 % of the data set, of uniformly chosen keys, and of missing keys. */
 final class ReadWork implements Work {
-  /** Takes the number of a get out of a random one. */
+  /** Chooses the record for the next get. */
   private interface Choice {
     long of(DataSet data, SplittableRandom random);
   }
@@ -29,7 +29,7 @@ final class ReadWork implements Work {
     }
   }
 
-  /** Longer than before each measurement: code that is compiled while it runs needs it once. */
+  /** Runs one long warm-up for the JIT compiler, besides the short one before each measurement. */
   private static void warmUp(Setup setup, Engine engine, DataSet data) throws Exception {
     Choice any = (d, r) -> r.nextLong(d.records);
     double hits = Crew.run(1, setup.nanos(3), (t, end) -> hits(engine, data, any, t, end));
@@ -50,7 +50,7 @@ final class ReadWork implements Work {
     }
   }
 
-  /** Warms up first, since what is measured is how it goes on. */
+  /** Warms up, and then measures the steady state. */
   private static void measure(
       Setup setup, Figures figures, String name, int threads, Crew.Part part) throws Exception {
     double unused = Crew.run(threads, setup.nanos(0.7), part);

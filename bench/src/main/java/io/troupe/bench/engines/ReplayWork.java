@@ -7,10 +7,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reads the events of a thousand entities, one entity after the other; they were written ten at a
- * time of whichever entity. Three times: right after the store was opened by a process that has
- * never read, as a node does that starts; again and again, until code is compiled and blocks are in
- * memory; and out of the store opened once more, which has nothing in memory, by compiled code.
+ * Replays the events of a thousand entities in turn; they were written in interleaved batches of
+ * ten. There are three measurements: cold code and caches, as at a node's start; compiled code and
+ * warm caches; and compiled code on a reopened store.
  */
 final class ReplayWork implements Work {
   private static final int ENTITIES = 1_000;
@@ -54,10 +53,10 @@ final class ReplayWork implements Work {
     return counts;
   }
 
-  /** The mean rate of as many passes as there is time for. */
+  /** Returns the mean rate of the passes that fit into the time. */
   private static double replayFor(Engine engine, long[] counts, long nanos) throws Exception {
     long deadline = System.nanoTime() + nanos;
-    double seconds = 0; // for each event
+    double seconds = 0; // per event
     int passes = 0;
     do {
       seconds += 1 / replay(engine, counts);
@@ -71,7 +70,7 @@ final class ReplayWork implements Work {
     long events = 0;
     Check[] checks = new Check[counts.length];
     for (int i = 0; i < counts.length; i++) {
-      // Any order but that of the keys.
+      // Avoid key order.
       int entity = (int) (i * 617L % counts.length);
       byte[] prefix = Journal.prefix(entity);
       checks[entity] = Check.ordered();

@@ -21,7 +21,7 @@ import org.rocksdb.Slice;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
-/** RocksDB by its own JNI binding. */
+/** Adapts RocksDB through its JNI binding. */
 final class RocksEngine implements Engine {
   /** How tables are stored and read. */
   enum Files {
@@ -59,7 +59,7 @@ final class RocksEngine implements Engine {
             .setWriteBufferSize(setup.memtableBytes())
             .setMaxWriteBufferNumber(4)
             .setMaxBackgroundJobs(2)
-            // Its fastest log: what is recycled need not grow.
+            // Recycled log files need not grow, which is RocksDB's fastest WAL mode.
             .setRecycleLogFileNum(4)
             .setBytesPerSync(1 << 20);
     writing = own(new WriteOptions().setSync(setup.sync()));

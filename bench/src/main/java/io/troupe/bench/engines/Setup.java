@@ -4,12 +4,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * How an engine is opened and used in one process.
+ * The settings for running one engine in one process.
  *
- * @param sync whether a write is on the disk when it is acknowledged, or with the operating system
- * @param memtableBytes what the engine collects before it writes a table, where it has such a thing
- * @param records of the data set
- * @param seconds limit of one measurement
+ * @param sync whether a write is synced before it is acknowledged, or only in the page cache
+ * @param memtableBytes the memtable size, if the engine has one
+ * @param records the size of the data set
+ * @param seconds the duration of one measurement
  */
 record Setup(
     EngineKind engine,

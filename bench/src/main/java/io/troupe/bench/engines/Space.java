@@ -11,7 +11,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** How large a directory is, and the most that it was while somebody looked. */
+/** Samples the size of a directory, and tracks its peak. */
 final class Space implements AutoCloseable {
   private static final long LOOK_NANOS = 50_000_000;
   static final double MIB = 1 << 20;

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Ours. */
+/** Adapts Troupe's LSM engine. */
 record TroupeEngine(Store store, Index index, Durability durability) implements Engine {
   private static final int MIB = 1 << 20;
   private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -71,7 +71,9 @@ record TroupeEngine(Store store, Index index, Durability durability) implements 
     }
   }
 
-  /** Waits until nothing was written for a while; a store does not tell in other ways. */
+  /**
+   * Waits until there has been no background I/O for a while, since the store has no idle signal.
+   */
   @Override
   public void settle() {
     long before = -1;

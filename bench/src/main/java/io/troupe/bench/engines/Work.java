@@ -1,6 +1,6 @@
 package io.troupe.bench.engines;
 
-/** One thing that engines are measured at, in a process of its own. */
+/** A benchmark workload for storage engines. It runs in a process of its own. */
 interface Work {
   void run(Setup setup, Figures figures) throws Exception;
 }

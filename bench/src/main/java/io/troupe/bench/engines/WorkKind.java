@@ -3,7 +3,7 @@ package io.troupe.bench.engines;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The works, in the order in which they are done: some read what an earlier one has loaded. */
+/** The workloads in execution order. Some read the data that an earlier one has loaded. */
 enum WorkKind {
   APPEND_SYNC("append-sync", false),
   APPEND_OS("append-os", false),
@@ -14,7 +14,7 @@ enum WorkKind {
   CHURN("churn", false),
   OPEN("open", false),
   REPLAY("replay", false),
-  /** Only asked for by {@link Growth}. */
+  /** Used only by {@link Growth}. */
   GROWTH("growth", true);
 
   private final String label;

@@ -1,8 +1,8 @@
 /**
- * The LSM engine beside other engines. {@link io.troupe.bench.engines.EnginesBench} starts a
- * process for every work of every engine ({@link io.troupe.bench.engines.Child}), so that neither
- * memory nor compiled code of one is there when another is measured; a {@link
- * io.troupe.bench.engines.Work} knows engines as {@link io.troupe.bench.engines.Engine} only.
+ * Compares the LSM engine with other engines. {@link io.troupe.bench.engines.EnginesBench} starts a
+ * process for each workload and engine ({@link io.troupe.bench.engines.Child}), so that
+ * measurements share neither memory nor compiled code. A {@link io.troupe.bench.engines.Work} uses
+ * engines only through {@link io.troupe.bench.engines.Engine}.
  */
 @NullMarked
 package io.troupe.bench.engines;

@@ -13,21 +13,22 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Works in a directory of a mount, one call after the other, and remembers what was acknowledged.
+ * A workload that makes sequential calls in a directory of a mount, and records the acknowledged
+ * results for verification.
  */
 abstract class Application {
   private static final int MOST_TOLD = 5;
   private static final Duration SOON = Duration.ofMillis(50);
 
-  /** A mount that was given up tells late of what it has written. */
+  /** An evicted mount reports its writes late, so verification retries for this long. */
   private static final long LATE_SECONDS = 10;
 
-  /** In the mount in which it works. */
+  /** The working directory, on the workload's own mount. */
   final Path root;
 
   private final Duration thinks;
 
-  /** Held during a call. Fair, or whoever wants to look would never get it. */
+  /** Held during a call. Fair, so that the verifier is not starved. */
   private final ReentrantLock turn = new ReentrantLock(true);
 
   private volatile long succeeded = System.nanoTime();
@@ -41,46 +42,48 @@ abstract class Application {
   private int failed;
   private final List<String> failures = new ArrayList<>();
 
-  /** A call of the operating system, or several that belong together. */
+  /** A system call, or several that belong together. */
   interface Call {
     void run() throws IOException;
   }
 
   /**
-   * Does nothing yet.
+   * Creates a workload without starting it.
    *
-   * @param thinks how long it does nothing between two calls
+   * @param thinks the pause between calls
    */
   Application(Path root, Duration thinks) {
     this.root = root;
     this.thinks = thinks;
   }
 
-  /** Works until it is stopped. */
+  /** Starts the thread, which runs until {@link #stop}. */
   final void begin() {
     Thread.ofPlatform().daemon().name("application").start(this::work);
   }
 
-  /** The next call. */
+  /** Makes the next call. */
   abstract void step();
 
-  /** Whether a call is one of the operating system, so that its pauses are the cluster's. */
+  /**
+   * Whether each call is a plain system call, so that its pauses are attributable to the cluster.
+   */
   boolean isQuick() {
     return true;
   }
 
-  /** What was open in a mount that has gone stays dead in the next one. */
+  /** Discards the open files of a dead mount, which stay invalid after a remount. */
   abstract void reopen();
 
   /**
-   * Compares what there is with what there has to be.
+   * Compares the actual state with the expected state.
    *
-   * @param through its directory as one of the mounts shows it
+   * @param through the working directory on one of the mounts
    * @throws WrongResult with all differences
    */
   abstract void compare(Path through) throws IOException;
 
-  /** Ends after the call that is under way. */
+  /** Stops after the current call. */
   void stop() {
     ends = true;
   }
@@ -89,12 +92,12 @@ abstract class Application {
     return ends;
   }
 
-  /** By which of the mounts it is to be compared. */
+  /** Selects the mounts through which to verify. */
   List<Path> comparedThrough(List<Path> mounts) {
     return mounts;
   }
 
-  /** Whether its mount may go from now on, and calls fail for that reason. */
+  /** Sets whether the mount is expected to die, in which case failed calls are not errors. */
   void expectEndOfMount(boolean mayGo) {
     if (mountMayGo) {
       turn.lock();
@@ -116,7 +119,7 @@ abstract class Application {
     return (System.nanoTime() - succeeded) / 1e9;
   }
 
-  /** How long no call has succeeded at most, since the last question. */
+  /** Returns and resets the longest time without a successful call. */
   double longestSeconds() {
     synchronized (figures) {
       long now = Math.max(longest, System.nanoTime() - succeeded);
@@ -125,7 +128,7 @@ abstract class Application {
     }
   }
 
-  /** How many calls have failed since the last question that must not. */
+  /** Returns and resets the number of unexpected failures. */
   int failed() {
     synchronized (figures) {
       int n = failed;
@@ -134,7 +137,7 @@ abstract class Application {
     }
   }
 
-  /** Some of those, with what was said. */
+  /** Returns and clears the messages of the first few failures. */
   List<String> failures() {
     synchronized (figures) {
       List<String> told = List.copyOf(failures);
@@ -152,10 +155,10 @@ abstract class Application {
     awaitProgress(calls.get(), seconds);
   }
 
-  /** The same since it had so many. */
+  /** Waits for a new call to succeed after the given call count. */
   void awaitProgress(int before, long seconds) throws InterruptedException {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-    while (calls.get() <= before + 1) { // one may have been under way
+    while (calls.get() <= before + 1) { // one call may already have been in flight
       if (System.nanoTime() > end) {
         throw new WrongResult(root + ": no call has succeeded for " + seconds + " s");
       }
@@ -177,7 +180,7 @@ abstract class Application {
     }
   }
 
-  /** The close may tell of the same failure. */
+  /** Closes a file after a failure, which the close may report again. */
   static void closeAfter(IOException failure, FileChannel file) {
     try {
       file.close();
@@ -187,10 +190,10 @@ abstract class Application {
   }
 
   /**
-   * One call.
+   * Makes one call.
    *
-   * @param what it is about, for people
-   * @param doubtful told where it fails: some of it may have happened
+   * @param what describes the call in messages
+   * @param doubtful runs if the call fails, when it may have partly taken effect
    */
   final void attempt(Object what, Call call, Runnable noted, Runnable doubtful) {
     try {
@@ -209,7 +212,7 @@ abstract class Application {
     }
   }
 
-  /** Which call has ended the longest pause. */
+  /** Describes the call that ended the longest pause. */
   String slowest() {
     synchronized (figures) {
       return root + " " + slowest;
@@ -233,7 +236,7 @@ abstract class Application {
             "%s after %.1f s: %s".formatted(root, (System.nanoTime() - succeeded) / 1e9, what));
       }
     }
-    sleep(SOON); // what fails at once would fail very often
+    sleep(SOON); // avoid a tight loop of failures
   }
 
   private void awaitMount() {
@@ -251,9 +254,9 @@ abstract class Application {
   }
 
   /**
-   * Waits for the end of the call that is under way, and begins no other until {@link #goOn}.
+   * Waits for the current call, and starts no other until {@link #goOn}.
    *
-   * @throws WrongResult if it does not return in time
+   * @throws WrongResult if the call does not return in time
    */
   void pause(long seconds) throws InterruptedException {
     if (!turn.tryLock(seconds, TimeUnit.SECONDS)) {
@@ -261,7 +264,7 @@ abstract class Application {
     }
   }
 
-  /** By the thread that had it pause. */
+  /** Resumes the workload. Must be called by the thread that paused it. */
   void goOn() {
     synchronized (figures) {
       succeeded = System.nanoTime();
@@ -270,9 +273,9 @@ abstract class Application {
   }
 
   /**
-   * Compares what there is with what there has to be, as a mount shows it, while this pauses.
+   * Verifies the state through a mount while the workload is paused.
    *
-   * @throws WrongResult where there is a difference that stays
+   * @throws WrongResult if a difference persists
    */
   void verify(Path mount) throws IOException, InterruptedException {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LATE_SECONDS);

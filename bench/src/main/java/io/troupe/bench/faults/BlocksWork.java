@@ -16,17 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes here and there in one file of several objects, syncs, and reads what it has written. A
- * part has one number in all of it, that of the write.
+ * Overwrites, syncs and reads random parts of one file that spans several objects. Each write fills
+ * its part with the write's number.
  */
 final class BlocksWork extends Application {
   private static final Logger LOG = LoggerFactory.getLogger(BlocksWork.class);
   private static final int PARTS = 48;
 
-  /** A write's number tells its part, too. */
+  /** A write's number modulo this value is its part. */
   private static final long STEP = 64;
 
-  /** More than goes into an index, and no part of an object's size. */
+  /** Too large to be stored inline, and not a divisor of the object size. */
   private static final int PART_BYTES = 160 * 1024;
 
   private final Random random;
@@ -35,7 +35,10 @@ final class BlocksWork extends Application {
   /** The last write that was synced. */
   private final long[] synced = new long[PARTS];
 
-  /** The last one that was tried; what lies between may be there as well. */
+  /**
+   * The last attempted write of each part. Any write from the synced one to this one may be
+   * visible.
+   */
   private final long[] tried = new long[PARTS];
 
   private FileChannel file;
@@ -48,7 +51,7 @@ final class BlocksWork extends Application {
     this.file = file;
   }
 
-  /** Begins to work in a new directory. */
+  /** Starts the workload in a new directory. */
   static BlocksWork start(Path root, long seed, Duration thinks) throws IOException {
     Files.createDirectory(root);
     Path path = root.resolve("blocks");
@@ -70,7 +73,7 @@ final class BlocksWork extends Application {
     try {
       file.close();
     } catch (IOException e) {
-      LOG.debug("closing a file of a mount that has gone", e); // what counts is synced
+      LOG.debug("closing a file of a mount that has gone", e); // only synced data is verified
     }
   }
 
@@ -105,7 +108,7 @@ final class BlocksWork extends Application {
     return file;
   }
 
-  /** A write that failed may be there in parts. */
+  /** Verifies one part. A failed write may be partly visible. */
   private void compare(FileChannel from, int part) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(PART_BYTES);
     while (bytes.hasRemaining()) {

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Makes, renames and removes many files in a row without a sync, so that its mount defers that, and
- * looks at once through the other mount.
+ * Creates, renames and removes files in bursts without a sync, which exercises metadata write-back,
+ * and verifies at once through the other mount.
  */
 final class BurstWork extends Application {
   private static final int FILES = 12;
@@ -28,9 +28,9 @@ final class BurstWork extends Application {
   }
 
   /**
-   * Begins to work in a new directory.
+   * Starts the workload in a new directory.
    *
-   * @param roots as each of two mounts has it
+   * @param roots the directory on each of two mounts
    */
   static BurstWork start(List<Path> roots, Duration thinks) throws IOException {
     Files.createDirectory(roots.getFirst());
@@ -78,7 +78,7 @@ final class BurstWork extends Application {
     Files.delete(here);
   }
 
-  /** Each step has compared. */
+  /** Does nothing, since each step verifies itself. */
   @Override
   void compare(Path through) {}
 }

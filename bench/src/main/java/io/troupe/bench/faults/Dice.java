@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * What is left to chance in a fault.
+ * Makes the random choices of a fault.
  *
- * @param longestAway seconds for which a process stands still, or is cut off
+ * @param longestAway the longest time for which a process is frozen or disconnected
  */
 record Dice(Random random, int longestAway) {
   private static final int SHORTEST_AWAY = 2;
@@ -15,12 +15,11 @@ record Dice(Random random, int longestAway) {
     return things.get(random.nextInt(things.size()));
   }
 
-  /** In seconds. */
   int away() {
     return SHORTEST_AWAY + random.nextInt(Math.max(1, longestAway - SHORTEST_AWAY));
   }
 
-  /** Seconds until one that was killed is started again. */
+  /** Returns the time until a killed process is restarted. */
   int dead() {
     return random.nextInt(Math.max(1, longestAway / 4));
   }

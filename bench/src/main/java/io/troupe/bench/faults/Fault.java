@@ -15,30 +15,30 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** What happens to a cluster. */
+/** The faults that can be injected into a cluster. */
 enum Fault {
-  /** A node with metadata is killed, and started again after a while. */
+  /** Kills a metadata node, and restarts it after a while. */
   KILL("kill -9 of a node with metadata") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       killed(dice.any(cluster.metadata()), dice);
     }
   },
-  /** The one that serves the volume. */
+  /** Kills and restarts the volume's master. */
   MASTER("kill -9 of the one that serves the volume") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       killed(cluster.master(), dice);
     }
   },
-  /** The one that serves the directory. */
+  /** Kills and restarts the DIR's master. */
   DIR("kill -9 of the one that serves the directory") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       killed(cluster.directory(), dice);
     }
   },
-  /** One stands still for a while, and goes on as if nothing had been. */
+  /** Freezes a metadata node for a while, and resumes it. */
   STOP("a node with metadata stands still") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
@@ -63,7 +63,7 @@ enum Fault {
       disturbed(masterOrAny(cluster, dice), cluster, dice, Network.Host::deafen);
     }
   },
-  /** OSDs, too; mounts stay. */
+  /** A rolling restart of the metadata nodes and OSDs. Mounts keep running. */
   ROLL("all but the gateways are stopped in order and started anew, one after the other") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
@@ -90,7 +90,7 @@ enum Fault {
       cluster.supervisedMount().awaitTakeover();
     }
   },
-  /** As when a machine that runs both is out of memory. */
+  /** Models a machine that hosts both and runs out of memory. */
   BOTH("kill -9 of a mount's process and an OSD together") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
@@ -118,7 +118,7 @@ enum Fault {
       Rot.spoil(dice.any(cluster.osds()).data(), dice.random());
     }
   },
-  /** Somebody else has to take its place before another one is lost. */
+  /** Destroys an OSD's disk. Recovery must finish before another OSD is lost. */
   LOSE("an OSD is killed and loses its disk; it begins anew with an empty one") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
@@ -131,7 +131,7 @@ enum Fault {
       cluster.awaitCopies();
     }
   },
-  /** Its index stays. */
+  /** Deletes an OSD's blocks, but keeps its index. */
   EMPTY("an OSD is killed, and comes back without any of its blocks") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
@@ -169,7 +169,7 @@ enum Fault {
       cluster.run("osd", "undrain", address);
     }
   },
-  /** Gateways, too: calls that are under way fail. */
+  /** Kills all processes including the gateways, so calls in flight fail. */
   ALL("kill -9 of everything at once") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
@@ -180,7 +180,7 @@ enum Fault {
       cluster.startAll();
     }
   },
-  /** Of a busy cluster nobody may believe that a node which gets little time is dead. */
+  /** Checks that a busy cluster does not evict a node that is merely short of CPU time. */
   LOAD("a minute of work and nothing else, after which all are members as before") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
@@ -194,7 +194,7 @@ enum Fault {
 
   private static final Pattern TAKEN_OUT = Pattern.compile("event=taken-out");
 
-  /** Within which a node has to hear that it is out. */
+  /** The time within which an evicted node must notice and exit. */
   private static final long LEARNS_SECONDS = 60;
 
   private interface Disturbance {
@@ -207,7 +207,7 @@ enum Fault {
     this.description = description;
   }
 
-  /** Makes it happen; returns when all nodes run again. */
+  /** Injects the fault, and returns when all nodes are running again. */
   abstract void happen(Cluster cluster, Dice dice) throws Exception;
 
   String label() {
@@ -218,7 +218,7 @@ enum Fault {
     return description;
   }
 
-  /** Whether the processes that mount end, so that calls under way fail. */
+  /** Whether the fault ends the mounts, so that calls in flight fail. */
   boolean endsMounts() {
     return this == ALL;
   }
@@ -252,7 +252,7 @@ enum Fault {
     comeBack(cluster, victim, logged);
   }
 
-  /** Who serves has more to lose. */
+  /** Picks a metadata node with a bias towards the master, which has more state at risk. */
   private static Node masterOrAny(Cluster cluster, Dice dice) throws IOException {
     return dice.random().nextBoolean() ? cluster.master() : dice.any(cluster.metadata());
   }
@@ -273,10 +273,7 @@ enum Fault {
     return found;
   }
 
-  /**
-   * A node that the others have taken out of the cluster ends when it hears of it, and whoever
-   * supervises it starts it anew.
-   */
+  /** Acts as the service manager: an evicted node exits when it learns of it, and is restarted. */
   private static void comeBack(Cluster cluster, Node victim, long[] logged) throws Exception {
     Pattern takenOut =
         Pattern.compile("member=\\S*@" + victim.host().address() + ":\\d+ event=taken-out");

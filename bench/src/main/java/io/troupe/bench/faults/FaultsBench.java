@@ -23,7 +23,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code bench faults}: whether anything is lost, or done twice, and how long applications wait.
+ * {@code bench faults}: checks that no operation is lost or applied twice, and measures how long
+ * applications pause.
  */
 @Command(
     name = "faults",
@@ -38,10 +39,10 @@ public final class FaultsBench implements Callable<Integer> {
   private static final long LONG_PAUSE_SECONDS = 5;
   private static final int PER_MOUNT = 2;
 
-  /** Each of their calls is many, and a process. */
+  /** Git and SQLite pause longer, since each step starts a process that makes many system calls. */
   private static final long TOOLS_THINK = 20;
 
-  /** So that they have several calls in each fault. */
+  /** Ensures that they still run several steps per fault. */
   private static final long TOOLS_LONGEST_THINK = 2000;
 
   @Option(
@@ -165,7 +166,7 @@ public final class FaultsBench implements Callable<Integer> {
     }
   }
 
-  /** False where a call has failed. */
+  /** Runs all rounds; returns false if a call has failed. */
   private boolean run(Cluster cluster, Outcomes outcomes, long end) throws Exception {
     Random random = new Random(seed);
     List<Application> applications = new ArrayList<>();
@@ -197,7 +198,7 @@ public final class FaultsBench implements Callable<Integer> {
     for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
       TimeUnit.SECONDS.sleep(between);
       Fault fault = dice.any(kinds);
-      if (fault.endsMounts()) { // afterwards nobody knows who has lost what was not synced
+      if (fault.endsMounts()) { // afterwards, a loss of unsynced data could not be attributed
         verify(cluster, applications);
       }
       applications.forEach(Application::longestSeconds);
@@ -207,7 +208,7 @@ public final class FaultsBench implements Callable<Integer> {
           applications.stream().filter(a -> a.isQuick() && !fault.endsMounts()).toList();
       try (var _ = new StallWatch(cluster, watched)) {
         fault.happen(cluster, dice);
-        // Programs of others take seconds to show it; one that hangs is found by the comparison.
+        // External tools take seconds to show progress. Verification detects one that hangs.
         awaitProgress(
             applications.stream().filter(a -> a.isQuick() || fault.endsMounts()).toList());
       }
@@ -260,8 +261,8 @@ public final class FaultsBench implements Callable<Integer> {
   }
 
   /**
-   * Through each mount, what each application has made. All of them pause: on a small machine their
-   * calls would take most of the time.
+   * Verifies each workload through each mount. All workloads pause, since on a small machine they
+   * would take most of the CPU.
    */
   private static void verify(Cluster cluster, List<Application> applications) throws Exception {
     List<Application> paused = new ArrayList<>();

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Changes a file in a repository of git, and commits it, over and over. */
+/** Repeatedly changes a file in a Git repository and commits it. */
 final class GitWork extends Application {
   private static final Logger LOG = LoggerFactory.getLogger(GitWork.class);
   private static final int FILES = 10;
@@ -30,10 +30,10 @@ final class GitWork extends Application {
           "-c",
           "safe.directory=*");
 
-  /** Their subjects, the oldest first. */
+  /** The subjects of the successful commits, oldest first. */
   private final List<String> committed = new ArrayList<>();
 
-  /** The outcome of their commits is not known. */
+  /** The subjects of commits with an unknown outcome. */
   private final List<String> doubtful = new ArrayList<>();
 
   private int next = 1;
@@ -46,9 +46,9 @@ final class GitWork extends Application {
   }
 
   /**
-   * Begins to work in a new directory.
+   * Starts the workload in a new directory.
    *
-   * @param roots as two mounts have it: it commits in the first, and reads in the second
+   * @param roots the directory on two mounts; it commits on the first and reads on the second
    */
   static GitWork start(List<Path> roots, Duration thinks) throws IOException {
     Path root = roots.getFirst();
@@ -68,7 +68,7 @@ final class GitWork extends Application {
     return false;
   }
 
-  /** A git that lost its mount has left its locks there. */
+  /** Removes the lock files that Git left behind when its mount died. */
   @Override
   void reopen() {
     try (Stream<Path> all = Files.walk(root.resolve(".git"))) {
@@ -76,7 +76,7 @@ final class GitWork extends Application {
         Files.deleteIfExists(lock);
       }
     } catch (IOException e) {
-      LOG.debug("removing locks of git", e); // the next commit tells of them
+      LOG.debug("removing locks of git", e); // the next commit reports any remaining lock
     }
   }
 

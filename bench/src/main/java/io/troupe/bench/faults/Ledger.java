@@ -13,18 +13,19 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What there has to be in a directory, by what its one writer was told. Names are never used again,
- * so that of a call whose outcome nobody knows just its names are out of the question.
+ * The expected content of a directory, derived from the results that its single writer got. Names
+ * are never reused, so a call with an unknown outcome excludes only its own names from
+ * verification.
  */
 final class Ledger {
-  /** Of directories, where files have theirs. */
+  /** The file number that stands for a directory. */
   private static final long DIRECTORY = 0;
 
   private final Random random;
   private final Map<String, Long> names = new TreeMap<>();
   private final Map<Long, Integer> lines = new HashMap<>();
 
-  /** Files of which a write or a link has failed: more of them may be there. */
+  /** Files with a failed write or link, which may have more lines or names than recorded. */
   private final Set<Long> doubtfulFiles = new HashSet<>();
 
   private final Set<String> doubtfulNames = new HashSet<>();
@@ -41,7 +42,7 @@ final class Ledger {
     return names.getOrDefault(name, DIRECTORY) == DIRECTORY;
   }
 
-  /** One of those that are there; there has to be one. */
+  /** Returns a random existing name. The directory must not be empty. */
   String any() {
     List<String> all = List.copyOf(names.keySet());
     return all.get(random.nextInt(all.size()));
@@ -51,7 +52,7 @@ final class Ledger {
     names.put(name, DIRECTORY);
   }
 
-  /** A file with its first line; the number is no other file's, and above 0. */
+  /** Records a new file with its first line. The file number must be unique and positive. */
   void madeFile(String name, long file) {
     names.put(name, file);
     lines.put(file, 1);
@@ -84,7 +85,7 @@ final class Ledger {
     names.remove(name);
   }
 
-  /** A call has failed that was about these names, or some of it may have happened. */
+  /** Records that a call on these names has failed, and may have partly taken effect. */
   void doubt(List<String> about) {
     for (String name : about) {
       Long file = names.remove(name);
@@ -95,15 +96,15 @@ final class Ledger {
     }
   }
 
-  /** Writing to the file has failed: what it had before is there all the same. */
+  /** Records a failed append. The file's earlier content must still be intact. */
   void doubtEnd(String name) {
     doubtfulFiles.add(names.getOrDefault(name, DIRECTORY));
   }
 
   /**
-   * Compares what there is with what there has to be.
+   * Compares the directory with the model.
    *
-   * @param through the directory as one of the mounts shows it
+   * @param through the directory on one of the mounts
    * @throws WrongResult with all differences
    */
   void verify(Path through) throws IOException {

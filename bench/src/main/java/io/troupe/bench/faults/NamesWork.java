@@ -15,9 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes, renames, links and removes files and directories: each call is one that fails when it is
- * carried out twice, or when an earlier one was lost. One file stays open and is appended to all
- * the time.
+ * Creates, renames, links and removes files and directories. Each call fails if it is applied
+ * twice, or if an earlier one was lost. One file stays open for continual appends.
  */
 final class NamesWork extends Application {
   private static final Logger LOG = LoggerFactory.getLogger(NamesWork.class);
@@ -39,7 +38,7 @@ final class NamesWork extends Application {
     ledger.madeFile(diaryName, 1);
   }
 
-  /** Begins to work in a new directory. */
+  /** Starts the workload in a new directory. */
   static NamesWork start(Path root, long seed, Duration thinks) throws IOException {
     Files.createDirectory(root);
     FileChannel diary = create(root.resolve("diary"), Ledger.line(1, 0));
@@ -51,7 +50,7 @@ final class NamesWork extends Application {
   @Override
   void reopen() {
     try {
-      diary.close(); // another is begun with the next line
+      diary.close(); // the next append starts a new file
     } catch (IOException e) {
       LOG.debug("closing a file of a mount that has gone", e); // all lines are synced
     }
@@ -133,7 +132,7 @@ final class NamesWork extends Application {
     }
   }
 
-  /** On stable storage when it returns. */
+  /** Appends a line and syncs it. */
   private static void append(FileChannel file, String line) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(line.getBytes(StandardCharsets.UTF_8));
     while (bytes.hasRemaining()) {
@@ -142,7 +141,7 @@ final class NamesWork extends Application {
     file.force(false);
   }
 
-  /** The names say nothing any more if it fails. */
+  /** Makes a call, and excludes its names from verification if it fails. */
   private void attempt(List<String> about, Call call, Runnable noted) {
     attempt(about, call, noted, () -> ledger.doubt(about));
   }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 
-/** Content that tells which write it is of. */
+/** Writes data that identifies the write that produced it. */
 final class Numbers {
   private Numbers() {}
 

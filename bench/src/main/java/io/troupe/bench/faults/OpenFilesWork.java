@@ -15,13 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps many files open and writes to one after the other, mostly without a sync: what an OSD loses
- * of that, the mount has to write again. No write is written over before it has been compared.
+ * Keeps many files open and writes to them, mostly without a sync, so the mount must replay the
+ * writes that an OSD loses. No write is overwritten before it has been verified.
  */
 final class OpenFilesWork extends Application {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFilesWork.class);
 
-  /** Every other file gets more at a time than goes into an index. */
+  /** The writes to every second file are too large to be stored inline. */
   private static final int[] SIZES = {4096, 20 * 1024};
 
   private static final int WRITES_A_SYNC = 4;
@@ -31,10 +31,10 @@ final class OpenFilesWork extends Application {
     final int partBytes;
     FileChannel channel;
 
-    /** The last one of each part. */
+    /** The latest write of each part. */
     final List<Write> writes = new ArrayList<>();
 
-    /** Those before were written since the last comparison. */
+    /** The parts before this one were written since the last verification. */
     int nextPart;
 
     Open(String name, int partBytes, FileChannel channel) {
@@ -47,7 +47,7 @@ final class OpenFilesWork extends Application {
   private static final class Write {
     final long number;
 
-    /** It was acknowledged, and synced if its mount has gone since. */
+    /** Whether the write was acknowledged, and also synced if its mount has died since. */
     boolean counts;
 
     boolean isSynced;
@@ -66,7 +66,7 @@ final class OpenFilesWork extends Application {
     this.random = new Random(seed);
   }
 
-  /** Begins to work in a new directory. */
+  /** Starts the workload in a new directory. */
   static OpenFilesWork start(Path root, int files, long seed, Duration thinks) throws IOException {
     Files.createDirectory(root);
     OpenFilesWork work = new OpenFilesWork(root, seed, thinks);
@@ -92,7 +92,7 @@ final class OpenFilesWork extends Application {
       try {
         file.channel.close();
       } catch (IOException e) {
-        LOG.debug("closing a file of a mount that has gone", e); // what counts is synced
+        LOG.debug("closing a file of a mount that has gone", e); // only synced data is verified
       }
     }
   }
@@ -125,7 +125,7 @@ final class OpenFilesWork extends Application {
         () -> {});
   }
 
-  /** Its own mount would answer from the kernel's memory. */
+  /** Excludes the workload's own mount, which would read from the page cache. */
   @Override
   List<Path> comparedThrough(List<Path> mounts) {
     return mounts.stream().filter(m -> !root.startsWith(m)).toList();

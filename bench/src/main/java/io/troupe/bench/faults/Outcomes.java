@@ -6,9 +6,9 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** What each round has shown, and what they show together. */
+/** The results of each fault round, and their summary. */
 final class Outcomes {
-  /** Longest time without a success, and calls that failed and must not. */
+  /** A round's longest pause and its number of unexpected failures. */
   private record Round(double seconds, int failed) {}
 
   private final Map<Fault, List<Round>> rounds = new EnumMap<>(Fault.class);

@@ -16,20 +16,20 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
 /**
- * Has writers in all mounts fill a quota of their group, looks how much they have got, and empties
- * it again.
+ * Repeatedly fills a group quota with writers on all mounts, checks the total written, and frees it
+ * again.
  */
 final class QuotaWork extends Application {
   static final long LIMIT_BYTES = 24 << 20;
 
-  /** Nobody else has this one. */
+  /** No other workload uses this group. */
   static final int GROUP = 4242;
 
   private static final int WRITERS = 4;
   private static final int WRITE_BYTES = 256 << 10;
   private static final long SLACK_BYTES = 1 << 20;
 
-  /** Those of writers that a fault has ended count until the MRC has given their mount up. */
+  /** The vouchers of killed writers stay charged until the MRC has evicted their mount. */
   private static final Duration ROOM_COMES_BACK = Duration.ofMinutes(2);
 
   private final List<Path> roots;
@@ -42,9 +42,9 @@ final class QuotaWork extends Application {
   }
 
   /**
-   * Begins to work in a new directory, whose group has the quota.
+   * Starts the workload in a new directory whose group has the quota.
    *
-   * @param roots as each mount has it
+   * @param roots the directory on each mount
    */
   static QuotaWork start(List<Path> roots, Duration thinks) throws IOException {
     Path root = Files.createDirectory(roots.getFirst());
@@ -103,7 +103,7 @@ final class QuotaWork extends Application {
     }
   }
 
-  /** Once it has stopped. */
+  /** Summarizes the fills. Call it after the workload has stopped. */
   String summary() {
     return fills.getCount() == 0
         ? "never filled"
@@ -111,7 +111,7 @@ final class QuotaWork extends Application {
             .formatted(fills.getCount(), fills.getMin(), fills.getMax(), LIMIT_BYTES);
   }
 
-  /** Until it is refused; the close has to succeed. */
+  /** Writes until the quota is exceeded. The close must succeed. */
   private static long write(Path file) throws IOException {
     long written = 0;
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -128,7 +128,7 @@ final class QuotaWork extends Application {
     return written;
   }
 
-  /** Each step has compared. */
+  /** Does nothing, since each step verifies itself. */
   @Override
   void compare(Path through) {}
 }

@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** Changes what lies on a disk, as bad disks do. */
+/** Corrupts stored data, as a failing disk does. */
 final class Rot {
   private static final int PLACES = 20;
   private static final int TRIES = 2_000;
 
   private Rot() {}
 
-  /** Changes a byte in some of the files with content below a node's data, where there is any. */
+  /** Inverts random bytes in a node's segment files, if it has any. */
   static void spoil(Path data, Random random) throws IOException {
     List<Path> segments;
     try (Stream<Path> all = Files.walk(data)) {
@@ -36,7 +36,7 @@ final class Rot {
     }
   }
 
-  /** False where there is nothing. */
+  /** Inverts a random byte; returns false if there is no data at that offset. */
   private static boolean spoil(FileChannel file, Random random) throws IOException {
     long place = random.nextLong(Math.max(1, file.size()));
     ByteBuffer one = ByteBuffer.allocate(1);

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Changes something through one mount, and looks at it through the other at once, which has looked
- * before: content, the end of a file that both append to, a mode, a name.
+ * Makes a change through one mount, and reads it at once through the other, which has cached the
+ * old state. It covers data, the size of a shared append log, a mode and a name.
  */
 final class SharedWork extends Application {
   private static final int KINDS = 4;
@@ -30,9 +30,9 @@ final class SharedWork extends Application {
   }
 
   /**
-   * Begins to work in a new directory.
+   * Starts the workload in a new directory.
    *
-   * @param roots as each of two mounts has it
+   * @param roots the directory on each of two mounts
    */
   static SharedWork start(List<Path> roots, Duration thinks) throws IOException {
     Files.createDirectory(roots.getFirst());
@@ -41,7 +41,7 @@ final class SharedWork extends Application {
     return work;
   }
 
-  /** Each of its calls is several, some of them for the other mount. */
+  /** Returns false, because each step makes several calls on both mounts. */
   @Override
   boolean isQuick() {
     return false;
@@ -79,7 +79,7 @@ final class SharedWork extends Application {
     long before = look(kind, 1 - writer);
     long changed = change(kind, writer, before);
     long seen = look(kind, 1 - writer);
-    // An append that has failed may come late, and one twice after an OSD was started anew.
+    // A failed append may be applied late, and an append may be duplicated after an OSD restart.
     if (kind == 1 ? seen < changed : seen != changed) {
       throw new WrongResult(
           "pair %d of kind %d: %s shows %d where %s has made %d of %d"
@@ -102,7 +102,7 @@ final class SharedWork extends Application {
   }
 
   /**
-   * Content is synced: what an OSD has lost of other writes is missing until it is written again.
+   * Makes a change. Data is synced, because a lost unsynced write is invisible until its replay.
    */
   private long change(int kind, int mount, long before) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES).putLong(0, number);
@@ -123,7 +123,7 @@ final class SharedWork extends Application {
     };
   }
 
-  /** Each step has compared. */
+  /** Does nothing, since each step verifies itself. */
   @Override
   void compare(Path through) {}
 }

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 
-/** Inserts one number after the other into a database of SQLite, each in its own transaction. */
+/** Inserts consecutive numbers into an SQLite database, one per transaction. */
 final class SqliteWork extends Application {
   private static final String DATABASE = "numbers.db";
 
   private final TreeSet<Long> committed = new TreeSet<>();
 
-  /** The outcome of their transactions is not known. */
+  /** Numbers whose transactions have an unknown outcome. */
   private final TreeSet<Long> doubtful = new TreeSet<>();
 
   private final int writers;
@@ -29,9 +29,9 @@ final class SqliteWork extends Application {
   }
 
   /**
-   * Begins to work in a new directory: one for each mount, all in the same database.
+   * Starts one workload per mount, all on the same database in a new directory.
    *
-   * @param roots as each mount has it
+   * @param roots the directory on each mount
    */
   static List<SqliteWork> start(List<Path> roots, Duration thinks) throws IOException {
     Files.createDirectory(roots.getFirst());
@@ -71,7 +71,7 @@ final class SqliteWork extends Application {
         () -> doubtful.add(number));
   }
 
-  /** Without locks, since all writers wait meanwhile. */
+  /** Reads without locks, since all writers are paused. */
   @Override
   void compare(Path through) throws IOException {
     String said =

@@ -6,15 +6,15 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Programs that others have written, as people run them in a mount. */
+/** Runs third-party programs in a mount. */
 final class Tool {
   private Tool() {}
 
   /**
-   * Runs one to its end.
+   * Runs a program to completion.
    *
-   * @return what it has printed
-   * @throws IOException with that, if it has failed
+   * @return its output
+   * @throws IOException with the output, if it fails
    */
   static String run(Path directory, List<String> words) throws IOException {
     ProcessBuilder builder =

@@ -1,6 +1,6 @@
 /**
- * {@code bench faults}: a cluster of real processes to which bad things happen while applications
- * work in its mounts.
+ * {@code bench faults}: injects faults into a cluster of real processes while workloads run on its
+ * mounts.
  */
 @NullMarked
 package io.troupe.bench.faults;

@@ -15,8 +15,8 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Three actors that exchange the messages of the protocol and know nothing: two asks of both others
- * for a win, of which one answer each counts, and a tell for what is given back.
+ * Three actors that exchange the lease protocol's message pattern without its logic. An acquisition
+ * is two requests to both peers, each of which needs one reply, and a release is a one-way message.
  */
 final class BareActors implements AutoCloseable {
   private static final String NAME = "bare";
@@ -57,7 +57,7 @@ final class BareActors implements AutoCloseable {
     first = system.systemActorOf(first(others), "first", Props.empty());
   }
 
-  /** Of each two answers one goes on: what the majority is for. */
+  /** Returns the proposer, which proceeds on one of every two replies to model a majority. */
   private Behavior<Message> first(List<ActorRef<Message>> others) {
     return Behaviors.setup(
         context -> {
@@ -103,7 +103,7 @@ final class BareActors implements AutoCloseable {
     return List.of(new Figure("", Unit.OPERATIONS, count / seconds));
   }
 
-  /** As many asks as there are renewals, evenly. */
+  /** Sends evenly paced requests at the rate of lease renewals. */
   List<Figure> keep(Trio trio, Duration limit) throws Exception {
     double perTick = trio.renewalsPerSecond() * Trio.TICK_MICROS / 1e6;
     Thread pace =

@@ -16,7 +16,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Three state machines in one thread that hand each other their batches; time is made up. */
+/**
+ * Runs three lease state machines on one thread in virtual time, passing their batches directly.
+ */
 final class BareProtocol {
   private final Trio trio;
   private final Map<NodeId, LeaseNode> nodes = new HashMap<>();
@@ -38,7 +40,7 @@ final class BareProtocol {
               e -> heard(n, e),
               now));
     }
-    // Over the time in which those who were started are mute.
+    // Skip the quiet period after a start.
     now += 2 * trio.timing().maxLease();
   }
 
@@ -97,7 +99,7 @@ final class BareProtocol {
     return List.of(new Figure("", Unit.OPERATIONS, won / seconds));
   }
 
-  /** Of a whole lease's time, of all three. */
+  /** Measures the CPU share of all three nodes over whole lease periods. */
   static List<Figure> keep(Trio trio, Duration limit) {
     BareProtocol p = new BareProtocol(trio);
     for (int i = 0; i < trio.cells(); i++) {

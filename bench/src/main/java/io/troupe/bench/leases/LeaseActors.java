@@ -44,7 +44,7 @@ final class LeaseActors implements AutoCloseable {
   private final LateClock clock = new LateClock();
   private volatile boolean keeping;
 
-  /** Nodes that were started an hour ago are mute no more. */
+  /** Starts an hour in the past, so that the nodes can skip their quiet period. */
   private static final class LateClock extends Clock {
     private volatile Duration late = Duration.ofHours(1);
 
@@ -162,7 +162,10 @@ final class LeaseActors implements AutoCloseable {
     return Duration.ofNanos(trio.timing().maxLease() * 1000);
   }
 
-  /** Won the first time, and left alone for so long that renewals are spread. */
+  /**
+   * Measures renewals. The first call acquires the leases and waits until their renewals have
+   * spread out.
+   */
   List<Figure> keep(Duration limit) throws Exception {
     if (!keeping) {
       keeping = true;

@@ -8,7 +8,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bench leases}: what three nodes can negotiate, and what many live leases cost. */
+/**
+ * {@code bench leases}: measures the acquisition rate of three nodes, and the cost of many live
+ * leases.
+ */
 @Command(
     name = "leases",
     description =

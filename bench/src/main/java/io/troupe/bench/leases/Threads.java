@@ -6,12 +6,14 @@ import java.time.Duration;
 
 /** Processor time of the threads of an ActorSystem. */
 final class Threads {
-  /** In less there may be nothing to measure. */
+  /** A shorter period may contain no measurable work. */
   private static final Duration LEAST = Duration.ofMillis(300);
 
   private Threads() {}
 
-  /** How much of one core they use for so long, in percent; the collector is not among them. */
+  /**
+   * Returns the threads' CPU use over a period in percent of a core, excluding garbage collection.
+   */
   static double shareOf(String system, Duration time) throws InterruptedException {
     long before = cpuOf(system);
     long begun = System.nanoTime();

@@ -8,9 +8,9 @@ import io.troupe.lease.flease.Timing;
 import java.util.List;
 import java.util.UUID;
 
-/** Three nodes, of which the first wants all leases. */
+/** The settings of a three-node lease benchmark, in which the first node acquires all leases. */
 record Trio(Timing timing, Limits limits, int cells, CellView view) {
-  /** Negotiations that are under way at a time. */
+  /** The number of concurrent acquisitions. */
   static final int IN_FLIGHT = 1000;
 
   static final long TICK_MICROS = 20_000;

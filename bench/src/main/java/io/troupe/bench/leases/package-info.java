@@ -1,4 +1,4 @@
-/** Leases: negotiations, and what it costs to keep many alive. */
+/** Benchmarks of leases: the acquisition rate, and the cost of renewing many leases. */
 @NullMarked
 package io.troupe.bench.leases;
 

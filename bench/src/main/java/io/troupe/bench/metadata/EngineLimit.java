@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The limit: one thread that commits, with sync, what a Volume would commit for so many operations
- * at once, and that gets one record for a stat.
+ * The baseline for metadata operations. One thread syncs the records that a Volume would commit for
+ * a batch of operations, and gets one record for a stat.
  */
 final class EngineLimit implements AutoCloseable {
   /** Inode, directory entry, the parent's inode, and a share of the event. */
@@ -66,7 +66,7 @@ final class EngineLimit implements AutoCloseable {
     return List.of(new Figure("", Unit.OPERATIONS, watch.perSecond() * operations));
   }
 
-  /** Of what was committed last, as one looks at files that one has just made. */
+  /** Gets recently committed records, like a stat of newly created files. */
   List<Figure> gets(Duration limit) {
     Stopwatch watch = new Stopwatch(MAX_GETS, limit);
     while (watch.goesOn()) {

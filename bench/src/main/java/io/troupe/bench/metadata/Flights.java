@@ -10,14 +10,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Starts operations so that always as many are under way as are allowed. */
+/** Issues operations so that a fixed number is always in flight. */
 final class Flights {
   private static final long WAIT_SECONDS = 30;
 
   /**
-   * What was carried out.
+   * The result of a run.
    *
-   * @param count operations, numbered from 0
+   * @param count the number of operations, which are numbered from 0
    */
   record Flown(int count, double perSecond) {}
 

@@ -18,7 +18,9 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code bench metadata}: what the way through actors, namespace and journal adds to a commit. */
+/**
+ * {@code bench metadata}: measures the overhead that actors, namespace and journal add to a commit.
+ */
 @Command(
     name = "metadata",
     description =
@@ -33,7 +35,7 @@ public final class MetadataBench implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    // One line an event about the node's life is no part of the result.
+    // Keep the node's lifecycle log lines out of the output.
     System.setProperty("troupe.log.level", System.getProperty("troupe.log.level", "WARN"));
     Duration limit = options.limit(0.4);
     try (Scratch scratch = directory.scratch();

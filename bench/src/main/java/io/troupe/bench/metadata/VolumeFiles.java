@@ -24,8 +24,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Files in the root of a volume of their own. A round is create, stat, rename and unlink; what each
- * has left is listed, outside of the time that is measured.
+ * Creates, stats, renames and unlinks files in the root of a dedicated volume. A listing verifies
+ * the results outside the measured time.
  */
 final class VolumeFiles {
   private static final int MAX_FILES = 20_000;
@@ -38,7 +38,7 @@ final class VolumeFiles {
   private final int inFlight;
   private final Duration limit;
 
-  /** Files of this round; the first of them have their new name already. */
+  /** The number of files in this round, of which the first {@code renamed} have their new name. */
   private int files;
 
   private int renamed;
@@ -72,7 +72,7 @@ final class VolumeFiles {
     return List.of(new Figure("", Unit.OPERATIONS, flown.perSecond()));
   }
 
-  /** With the close that follows an open. */
+  /** Measures creates, including the close. */
   List<Figure> create() throws Exception {
     Flights.Flown flown = Flights.fly(inFlight, MAX_FILES, limit, this::createOne);
     files = flown.count();
@@ -104,7 +104,7 @@ final class VolumeFiles {
     return rate(flown);
   }
 
-  /** All of them, so that the next round begins with an empty directory. */
+  /** Unlinks all files, so that the next round begins with an empty directory. */
   List<Figure> unlink() throws Exception {
     Flights.Flown flown = Flights.fly(inFlight, files, UNLIMITED, i -> fs.unlink(ROOT, nameOf(i)));
     Result<Attributes> gone = await(fs.lookup(ROOT, nameOf(0)));

@@ -1,4 +1,4 @@
-/** Operations of one Volume entity beside the bare engine. */
+/** Benchmarks one Volume entity's operations against the bare LSM engine. */
 @NullMarked
 package io.troupe.bench.metadata;
 

@@ -17,13 +17,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 
-/** One large file, in calls of 1 MiB, each of which carries its number. */
+/** Writes and reads one large file in calls of 1 MiB, each of which contains its index. */
 final class BigFile {
   private static final int CALL = 1 << 20;
   private static final int SMALL = 4 << 10;
   private static final int MAX_SMALL = 20_000;
 
-  /** It has to end: what follows reads the file whole. */
+  /** The write must complete, because the next pass reads the whole file. */
   private static final Duration ALL = Duration.ofDays(1);
 
   private final Path path;
@@ -74,7 +74,7 @@ final class BigFile {
     return List.of(new Figure("", Unit.MEBIBYTES, watch.perSecond()));
   }
 
-  /** One behind the other, in a file of their own. */
+  /** Measures small sequential writes with fsync, in a separate file. */
   List<Figure> smallWrites(Duration limit) throws IOException {
     Stopwatch watch = new Stopwatch(MAX_SMALL, limit);
     Path small = path.resolveSibling("small");

@@ -5,9 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The kernel's pages, names and inodes of the whole machine.
+ * Drops the machine's page, dentry and inode caches.
  *
- * @param dropped whether they are forgotten before what is to be cold; takes root
+ * @param dropped whether caches are dropped before cold measurements; needs root
  */
 record Caches(boolean dropped) {
   private static final Path DROP = Path.of("/proc/sys/vm/drop_caches");
@@ -20,7 +20,7 @@ record Caches(boolean dropped) {
     return dropped ? "cold" : "not cold";
   }
 
-  /** What is clean is forgotten. */
+  /** Drops the clean cache entries, if enabled. */
   void drop() throws IOException {
     if (dropped) {
       Files.writeString(DROP, "3");

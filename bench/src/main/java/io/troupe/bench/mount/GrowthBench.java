@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code bench growth}: whether calls cost more as a volume fills. */
+/** {@code bench growth}: measures how the latency of calls grows with the number of files. */
 @Command(
     name = "growth",
     description =
@@ -88,7 +88,7 @@ public final class GrowthBench implements Callable<Integer> {
     return nanos[SAMPLES / 2] / 1e3;
   }
 
-  /** Whole directories. */
+  /** Lists whole directories, and returns the microseconds per name. */
   private double list(int made, Random random) throws IOException {
     long begun = System.nanoTime();
     long names = 0;

@@ -14,7 +14,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Empty files in one directory: made, looked at and removed by some threads, each its own. */
+/** Creates, stats and unlinks empty files in one directory. Each thread has its own files. */
 final class ManyFiles {
   private static final Duration UNLIMITED = Duration.ofDays(1);
 
@@ -28,7 +28,7 @@ final class ManyFiles {
   private final Duration limit;
   private final Caches caches;
 
-  /** How many each thread has made in this round. */
+  /** The number of files that each thread has created in this round. */
   private final int[] made;
 
   ManyFiles(Path directory, int threads, int files, Duration limit, Caches caches) {
@@ -78,7 +78,7 @@ final class ManyFiles {
     return sum;
   }
 
-  /** Each thread goes over its files, as far as the time allows. */
+  /** Applies an operation to each thread's files until the time limit. */
   private List<Figure> run(Duration time, Operation operation) throws Exception {
     long begun = System.nanoTime();
     long end = time.equals(UNLIMITED) ? Long.MAX_VALUE : begun + time.toNanos();

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bench mount}: what applications see. */
+/** {@code bench mount}: measures the system call performance that applications see. */
 @Command(
     name = "mount",
     description =

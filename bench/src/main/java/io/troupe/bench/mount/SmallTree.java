@@ -14,7 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/** What unpacking an archive of sources does: directories, and files of some KiB in them. */
+/** Mimics unpacking a source archive: creates directories with files of a few KiB. */
 final class SmallTree {
   private static final int FILES_IN_DIRECTORY = 50;
   private static final int MIN_BYTES = 256;

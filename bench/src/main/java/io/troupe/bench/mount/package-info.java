@@ -1,4 +1,4 @@
-/** System calls of two directories: a mount of Troupe and, say, a local file system. */
+/** Benchmarks system calls in two directories, such as a Troupe mount and a local file system. */
 @NullMarked
 package io.troupe.bench.mount;
 

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * One pattern of access to whatever content. Every block of 4 KiB carries its number and its
- * version, which each read checks outside of the time that is measured.
+ * Runs the same reads and writes against any object store. Every 4 KiB block contains its number
+ * and version, which reads verify outside the measured time.
  */
 final class ContentWork {
   private static final int BLOCK = 4 << 10;
@@ -59,11 +59,11 @@ final class ContentWork {
     }
   }
 
-  /** New objects, durable at the end. */
+  /** Writes new objects, with one final sync. */
   List<Figure> writes() throws Exception {
     content.clear();
     Arrays.fill(versions, 0);
-    Stopwatch watch = new Stopwatch(objects, Duration.ofDays(1)); // all: the next ones read them
+    Stopwatch watch = new Stopwatch(objects, Duration.ofDays(1)); // later passes read all objects
     while (watch.goesOn()) {
       int o = watch.count();
       stamp(object, o * BLOCKS);

@@ -10,7 +10,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bench objects}: what copy on write, an index and checksums cost beside a plain file. */
+/**
+ * {@code bench objects}: measures the cost of copy-on-write, the index and checksums against a
+ * plain file.
+ */
 @Command(
     name = "objects",
     description = "The OSD's object store beside a plain file in the same directory.",

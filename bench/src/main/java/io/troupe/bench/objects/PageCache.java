@@ -12,8 +12,8 @@ import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
 
 /**
- * Makes the kernel forget the pages of one file, which leaves everybody else's alone and needs no
- * privilege. Pages that are not on the disk yet stay.
+ * Evicts one file's clean pages from the page cache. This affects no other file and needs no
+ * privilege.
  *
  * @see <a href="https://man7.org/linux/man-pages/man2/posix_fadvise.2.html">posix_fadvise(2)</a>
  */

@@ -13,7 +13,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The peer: objects side by side in one file, overwritten in place, without any checksum. */
+/** The baseline: consecutive objects in one file, overwritten in place, without checksums. */
 final class PlainFile implements Content, AutoCloseable {
   private final Path path;
   private final MemorySegment scratch = Arena.ofAuto().allocate(OBJECT_BYTES, 4096);

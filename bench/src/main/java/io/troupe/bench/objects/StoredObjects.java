@@ -18,7 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** The object store as an OSD has it, over an LSM store of its own on the same disk. */
+/** Adapts an OSD's object store, with its own LSM store on the same disk. */
 final class StoredObjects implements Content, AutoCloseable {
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 8));

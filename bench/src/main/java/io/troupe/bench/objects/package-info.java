@@ -1,4 +1,4 @@
-/** The OSD's object store beside a plain file of the same directory. */
+/** Benchmarks the OSD's object store against a plain file in the same directory. */
 @NullMarked
 package io.troupe.bench.objects;
 

@@ -19,7 +19,9 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** Three MRCs, and a node with everything else; the last that was started is the first to stop. */
+/**
+ * Three MRCs and a node with all other roles, in this process. They stop in reverse start order.
+ */
 final class Nodes implements AutoCloseable {
   private static final int MRCS = 3;
   private static final long WAIT_SECONDS = 60;
@@ -56,7 +58,7 @@ final class Nodes implements AutoCloseable {
                     ConfigFactory.empty()))));
   }
 
-  /** A new volume, as the gateway's node sees it. */
+  /** Creates a volume, and opens it on the gateway node. */
   InodeFileSystem volume(String name, int metadataReplicas) throws Exception {
     var client = nodes.getLast().client();
     var policy = new VolumePolicy(new StripingPolicy(1 << 20, 1), 0755, 0, 0).withReplicas(1);

@@ -19,9 +19,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 
-/**
- * Makes directories and renames them, one change after the other, in a directory of each thread.
- */
+/** Creates and renames directories sequentially, under a separate parent for each thread. */
 final class Renaming {
   private static final long WAIT_SECONDS = 60;
 
@@ -56,7 +54,7 @@ final class Renaming {
         new Figure("p99", Unit.MILLISECONDS, sorted[(int) (sorted.length * 0.99)] / 1e6));
   }
 
-  /** How long each change took. */
+  /** Runs one thread, and returns the latency of each change. */
   private long[] work(Name directory) throws Exception {
     long parent = await(fs.makeDirectory(FileId.ROOT_INODE, directory, 0755, Caller.ROOT)).inode();
     long end = System.nanoTime() + limit.toNanos();

@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code bench replicas}: what a majority costs. */
+/** {@code bench replicas}: measures the cost of quorum commits. */
 @Command(
     name = "replicas",
     description =

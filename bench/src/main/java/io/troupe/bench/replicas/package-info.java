@@ -1,4 +1,4 @@
-/** What it costs that several MRCs keep a volume's metadata. */
+/** Benchmarks the cost of replicating a volume's metadata. */
 @NullMarked
 package io.troupe.bench.replicas;
 

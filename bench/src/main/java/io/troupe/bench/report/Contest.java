@@ -6,12 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Works that several contestants carry out in turns, so that what changes on the machine in the
- * meantime hits all of them. The first contestant is the peer or limit that the others are compared
- * with.
+ * Runs workloads on several systems in turn, so that changes in the machine's load affect all of
+ * them. The first system is the baseline.
  */
 public final class Contest {
-  /** One contestant's turn at a work; throws where a result is wrong. */
+  /** One system's run of a workload. It throws if verification fails. */
   @FunctionalInterface
   public interface Pass {
     List<Figure> run() throws Exception;
@@ -28,7 +27,7 @@ public final class Contest {
     this.contestants = List.of(contestants);
   }
 
-  /** Adds a work with a pass for each contestant, in their order. */
+  /** Adds a workload with one pass per system, in the systems' order. */
   public void add(String work, Pass... passes) {
     if (passes.length != contestants.size()) {
       throw new IllegalArgumentException(passes.length + " passes for " + contestants);
@@ -36,7 +35,7 @@ public final class Contest {
     works.add(new Work(work, List.of(passes)));
   }
 
-  /** Carries all works out; within a round who goes first changes. */
+  /** Runs all workloads. The order of the systems rotates with each round. */
   public Report run(int rounds, boolean warmUp) throws Exception {
     Map<String, Report.Row> rows = new LinkedHashMap<>();
     for (int round = warmUp ? -1 : 0; round < rounds; round++) {

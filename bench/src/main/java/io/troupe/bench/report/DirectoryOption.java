@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Option;
 
-/** On which disk a benchmark runs. */
+/** The option that selects the disk on which a benchmark runs. */
 public final class DirectoryOption {
   @Option(
       names = "--dir",

@@ -3,6 +3,6 @@ package io.troupe.bench.report;
 /**
  * One value that a pass has measured.
  *
- * @param name tells the figures of a pass apart; empty where there is one
+ * @param name distinguishes the values of a pass; empty if there is only one
  */
 public record Figure(String name, Unit unit, double value) {}

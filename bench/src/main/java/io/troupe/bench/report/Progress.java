@@ -2,13 +2,13 @@ package io.troupe.bench.report;
 
 import java.io.Console;
 
-/** One line on a terminal that tells where a benchmark is; nothing elsewhere. */
+/** Shows a benchmark's progress on one terminal line. Prints nothing without a terminal. */
 final class Progress {
   private static final boolean SHOWN = onTerminal();
 
   private Progress() {}
 
-  // It is null again without a terminal since JDK 25.
+  // Since JDK 25, System.console() is null without a terminal.
   @SuppressWarnings("SystemConsoleNull")
   private static boolean onTerminal() {
     Console console = System.console();

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** What a contest came to: medians over its rounds, and each contestant beside the first. */
+/** The result of a comparison: medians over its rounds, and each system's ratio to the baseline. */
 public record Report(String title, int rounds, List<String> contestants, List<Row> rows) {
   /**
-   * One figure of one work.
+   * One metric of one workload.
    *
-   * @param values of each contestant, of each round
+   * @param values indexed by system, then by round
    */
   record Row(String name, Unit unit, List<List<Double>> values) {
     static Row of(String name, Unit unit, int contestants) {
@@ -34,7 +34,7 @@ public record Report(String title, int rounds, List<String> contestants, List<Ro
     }
   }
 
-  /** For people: an aligned table. */
+  /** Formats the results as an aligned table. */
   public String table() {
     List<List<String>> lines = new ArrayList<>();
     List<String> head = new ArrayList<>(List.of("", "unit", contestants.getFirst()));
@@ -57,7 +57,7 @@ public record Report(String title, int rounds, List<String> contestants, List<Ro
         + aligned(lines);
   }
 
-  /** Two columns of words, then columns of numbers. */
+  /** Aligns a table of two text columns followed by numeric columns. */
   public static String aligned(List<List<String>> lines) {
     StringBuilder text = new StringBuilder();
     for (List<String> line : lines) {
@@ -66,20 +66,20 @@ public record Report(String title, int rounds, List<String> contestants, List<Ro
         int width = lines.stream().mapToInt(l -> l.get(column).length()).max().orElse(0);
         String cell = line.get(c);
         String pad = " ".repeat(width - cell.length());
-        // Words begin in one column, numbers end in one.
+        // Text is left-aligned, and numbers are right-aligned.
         text.append(c < 2 ? cell + pad : pad + cell).append(c < line.size() - 1 ? "  " : "\n");
       }
     }
     return text.toString();
   }
 
-  /** With as many digits as mean something. */
+  /** Formats a value with a sensible number of digits. */
   public static String show(double value) {
     String format = value >= 1000 ? "%,.0f" : value >= 10 ? "%.1f" : "%.2f";
     return String.format(Locale.ROOT, format, value);
   }
 
-  /** What a report says of the machine. */
+  /** Describes the machine for a report. */
   public static Map<String, Object> machine() {
     return Map.of(
         "processors", Runtime.getRuntime().availableProcessors(),
@@ -87,7 +87,7 @@ public record Report(String title, int rounds, List<String> contestants, List<Ro
         "java", Runtime.version().toString());
   }
 
-  /** For machines: medians and the values of each round. */
+  /** Formats the medians and the values of each round as JSON. */
   public String json() {
     List<Object> all = new ArrayList<>();
     for (Row row : rows) {

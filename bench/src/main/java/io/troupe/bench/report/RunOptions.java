@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** What every benchmark understands. */
+/** The command-line options that the benchmarks share. */
 public final class RunOptions {
   @Option(names = "--rounds", paramLabel = "N", description = "rounds whose medians are shown")
   private @Nullable Integer rounds;
@@ -21,7 +21,7 @@ public final class RunOptions {
   @Option(names = "--json", paramLabel = "FILE", description = "write the figures there, too")
   private @Nullable Path json;
 
-  /** Of one pass. */
+  /** Returns the time limit of one pass. */
   public Duration limit(double defaultSeconds) {
     double s = seconds == null ? defaultSeconds : seconds;
     return Duration.ofNanos((long) (s * 1e9));
@@ -31,24 +31,24 @@ public final class RunOptions {
     return rounds == null ? defaultRounds : Math.max(1, rounds);
   }
 
-  /** Tells who looks at a terminal what is going on. */
+  /** Shows a progress message if there is a terminal. */
   public static void say(String what) {
     Progress.show(what);
   }
 
-  /** Removes what {@link #say} has shown. */
+  /** Clears the progress message. */
   public static void saidAll() {
     Progress.clear();
   }
 
-  /** Writes the figures where the user wants them. */
+  /** Writes the results to the {@code --json} file, if one was given. */
   public void write(String figures) throws IOException {
     if (json != null) {
       Files.writeString(json, figures);
     }
   }
 
-  /** Runs the contest and tells what it came to. */
+  /** Runs a comparison and reports its results. */
   public void run(Contest contest, boolean warmUp) throws Exception {
     Report report = contest.run(rounds(3), warmUp);
     System.out.print(report.table());

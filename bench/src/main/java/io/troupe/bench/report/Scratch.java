@@ -9,7 +9,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
-/** A directory of a benchmark's own; closing removes it. */
+/** A benchmark's temporary directory, which is removed on close. */
 public record Scratch(Path root) implements AutoCloseable {
   public static Scratch in(Path directory) throws IOException {
     return new Scratch(Files.createTempDirectory(directory, "troupe-bench-"));
@@ -37,7 +37,7 @@ public record Scratch(Path root) implements AutoCloseable {
 
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-            // Some other thread of what was measured has removed it in between.
+            // A thread of the measured system has just removed the file.
             if (e instanceof NoSuchFileException) {
               return FileVisitResult.CONTINUE;
             }

@@ -4,9 +4,8 @@ import java.time.Duration;
 import java.util.Arrays;
 
 /**
- * Times the operations of one pass, which ends after a number of operations or a time, whatever
- * comes first. What happens between {@link #stop} and the next {@link #start} does not count. One
- * thread.
+ * Times the operations of one pass, which ends at an operation count or a time limit. The time
+ * between {@link #stop} and the next {@link #start} does not count. Not thread-safe.
  */
 public final class Stopwatch {
   private final long[] nanos;
@@ -21,7 +20,7 @@ public final class Stopwatch {
     this.limitNanos = limit.toNanos();
   }
 
-  /** The first operation is always asked for: a pass has a figure. */
+  /** Whether to run another operation. The first always runs, so that every pass has a result. */
   public boolean goesOn() {
     return count == 0 || (count < nanos.length && System.nanoTime() - begun < limitNanos);
   }
@@ -40,7 +39,7 @@ public final class Stopwatch {
     return count;
   }
 
-  /** Time that belongs to no single operation, such as one sync for all of them. */
+  /** Adds time that belongs to no single operation, such as a final sync. */
   public void include(long moreNanos) {
     total += moreNanos;
   }

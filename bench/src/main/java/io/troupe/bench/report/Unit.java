@@ -1,6 +1,6 @@
 package io.troupe.bench.report;
 
-/** What a figure counts. */
+/** The unit of a measurement. */
 public enum Unit {
   OPERATIONS("ops/s", true),
   COMMITS("commits/s", true),
@@ -27,12 +27,12 @@ public enum Unit {
     return label;
   }
 
-  /** Whether the first figure is the better one. */
+  /** Whether the first value is better than the second. */
   public boolean isBetter(double one, double other) {
     return moreIsFaster ? one > other : one < other;
   }
 
-  /** Above 1 where the figure is better than the peer's, whatever the unit. */
+  /** Returns a ratio that is above 1 if the value is better than the peer's, whatever the unit. */
   public double ratio(double figure, double peer) {
     return moreIsFaster ? figure / peer : peer / figure;
   }

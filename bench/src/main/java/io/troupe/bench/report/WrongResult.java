@@ -1,6 +1,6 @@
 package io.troupe.bench.report;
 
-/** What was read back is not what was written: figures of such a run are worth nothing. */
+/** Data read back differs from the data written, which invalidates the run's results. */
 public final class WrongResult extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

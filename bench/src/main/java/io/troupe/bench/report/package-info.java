@@ -1,4 +1,4 @@
-/** What all benchmarks share: rounds of contestants that take turns, times, tables, options. */
+/** Support for all benchmarks: interleaved rounds, timing, result tables and options. */
 @NullMarked
 package io.troupe.bench.report;
 

@@ -6,20 +6,20 @@ import io.troupe.bench.report.Unit;
 import java.time.Duration;
 import java.util.List;
 
-/** A client of a server that takes payloads in and gives them out. */
+/** A transport under benchmark, which sends payloads to a server and fetches them from it. */
 interface Exchange {
-  /** Which way the payload goes; the other way goes a short answer or request. */
+  /** The direction of the payload. A short request or reply goes the other way. */
   enum Kind {
     WRITE,
     READ
   }
 
-  /** So many requests of 1 MiB are under way at once: what the window of a stream holds. */
+  /** The number of 1 MiB requests in flight, which fills a stream's window. */
   int WINDOW = 6;
 
   int MAX_REQUESTS = 200_000;
 
-  /** Begins a request; its payload carries the number, which whoever receives it checks. */
+  /** Sends a request. Its payload contains the number, which the receiver verifies. */
   void send(Kind kind, int bytes, long number) throws Exception;
 
   /** Waits until the oldest request is answered. */

@@ -36,7 +36,7 @@ final class ObjectPair implements Exchange, AutoCloseable {
     for (int i = 0; i < WINDOW; i++) {
       buffers[i] = Payload.allocate(1 << 20);
     }
-    // The first handshake of a JVM may take longer than a request waits.
+    // The first handshake of a JVM may exceed the request timeout.
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(CONNECT_SECONDS);
     while (!client.hears(endpoint) && System.nanoTime() - end < 0) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
@@ -47,7 +47,7 @@ final class ObjectPair implements Exchange, AutoCloseable {
     return new ObjectPair(server.endpoint(), server);
   }
 
-  /** Takes the server for one of another host. */
+  /** Connects as if the server were on another host. */
   static ObjectPair overUdp(ObjectServer server) {
     StreamEndpoint e = server.endpoint();
     return new ObjectPair(e.withHostId("not-" + e.hostId()), server);

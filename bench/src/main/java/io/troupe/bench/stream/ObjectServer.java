@@ -11,7 +11,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** The server of object streams without an OSD behind it: it answers on the thread that polls. */
+/** An object stream server without an OSD. It replies on the polling thread. */
 final class ObjectServer implements AutoCloseable {
   private static final int WINDOW_BYTES = 6 << 20;
   private static final int MAX_BYTES = 1 << 20;
@@ -19,7 +19,7 @@ final class ObjectServer implements AutoCloseable {
 
   private final StreamSettings settings;
 
-  /** What reads get; of the polling thread. */
+  /** The data for reads. Owned by the polling thread. */
   private final MemorySegment content = Payload.allocate(MAX_BYTES);
 
   private final ObjectStreamServer server;
@@ -29,7 +29,7 @@ final class ObjectServer implements AutoCloseable {
     this.server = ObjectStreamServer.start(settings, "127.0.0.1", this::serve);
   }
 
-  /** With the settings that application.conf has. */
+  /** Starts a server with the defaults of application.conf. */
   static ObjectServer start(Path shared, Security security) {
     return new ObjectServer(
         new StreamSettings(

@@ -5,9 +5,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
-/**
- * Bytes that carry a number in front and behind: what a late or a short transfer would not have.
- */
+/** Stamps a number on both ends of a payload, to detect stale or truncated transfers. */
 final class Payload {
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
 

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bench stream}: what it costs to bring content to an OSD and back. */
+/** {@code bench stream}: measures the cost of transferring data to and from an OSD. */
 @Command(
     name = "stream",
     description =

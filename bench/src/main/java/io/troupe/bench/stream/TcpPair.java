@@ -14,8 +14,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * The peer: a connection of the loopback device and a thread at its other end, both blocking, which
- * is the shortest way there is for one request at a time.
+ * The baseline: a blocking loopback connection to a server thread, which is the fastest path for
+ * one request at a time.
  *
  * <pre>
  *   request  | kind: 0 read, 1 write (u32) | length (u32) | number (u64) | payload of a write |
@@ -75,7 +75,7 @@ final class TcpPair implements Exchange, AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // The client has closed; one that still waits for an answer finds the end of the stream.
+      // The client has closed. A client that still awaits a reply will see EOF.
     }
   }
 

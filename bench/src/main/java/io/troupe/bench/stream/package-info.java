@@ -1,4 +1,4 @@
-/** Object frames over Aeron beside a TCP socket of the loopback device. */
+/** Benchmarks object streams over Aeron against a loopback TCP socket. */
 @NullMarked
 package io.troupe.bench.stream;
 

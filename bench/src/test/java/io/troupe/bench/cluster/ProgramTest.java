@@ -20,7 +20,7 @@ final class ProgramTest {
     return Files.setLastModifiedTime(file, FileTime.from(modified));
   }
 
-  /** It would run the classes of the build before, and pass for what was to be tried. */
+  /** A stale cache would silently run the classes of the previous build. */
   @Test
   void takesNoCacheOfAnEarlierBuild() throws IOException {
     String jar = file("troupe-node-1-all.jar", BUILT).toString();

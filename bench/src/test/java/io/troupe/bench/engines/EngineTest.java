@@ -54,7 +54,9 @@ final class EngineTest {
     }
   }
 
-  /** Puts records, takes every third one of the batch before away, and one that is not there. */
+  /**
+   * Builds a batch that puts records, and deletes a third of the previous batch and a missing key.
+   */
   private static Batch next(DataSet data, long first, NavigableMap<byte[], byte[]> model) {
     Batch batch = new Batch();
     for (long i = first; i < first + BATCH; i++) {

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whether applications that are programs of others find what is missing. */
+/** Tests that the Git and SQLite workloads detect lost data. */
 final class ToolsWorkTest {
   private static final long SECONDS = 60;
 

@@ -16,26 +16,29 @@ import java.util.Set;
 import java.util.function.LongConsumer;
 
 /**
- * The changes that a holder has answered in one partition and the MRC may not have, in their order;
- * one batch of them is on its way at a time. It knows which of its new files are open, since the
- * MRC cannot count these before it has them. Not thread-safe; no I/O, no clock.
+ * The metadata write-back queue of one client in one partition: the changes that were completed
+ * locally and that the MRC may not have yet, in order. One batch is in flight at a time. The queue
+ * tracks which of its new files are open, because the MRC cannot count those opens before it has
+ * the files. Not thread-safe; no I/O, no clock.
  */
 final class Backlog {
-  /** So many are sent though nobody waits for them. */
+  /** A batch of this size is sent even if no caller waits for it. */
   static final int FULL_BATCH = VolumeCommand.MAX_HANDED_OVER;
 
   private static final int MAX_CHANGES = 1_024;
 
-  /** Where they do not get through, programs are to notice. */
+  /** No changes are accepted while the oldest is older, so that programs notice a stalled flush. */
   private static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private record Waiting(BacklogFile.Noted noted, List<Long> subjects, long sinceNanos) {}
 
   /**
-   * @param opens by inode the number of the change that makes it
+   * Consecutive changes that are sent in one request.
+   *
+   * @param opens maps each open new inode to the number of the change that creates it
    */
   record Batch(long first, List<Deferred> changes, Map<Long, Long> opens) {
-    /** Its mutations with numbers in that range, both ends included. */
+    /** Returns the mutations whose numbers lie in the inclusive range. */
     List<Deferred.Mutation> mutations(long from, long to) {
       List<Deferred.Mutation> found = new ArrayList<>();
       for (int i = 0; i < changes.size(); i++) {
@@ -61,27 +64,27 @@ final class Backlog {
   }
 
   /**
-   * What follows from an answer.
+   * The consequences of the MRC's reply to a batch.
    *
-   * @param subjects of the changes that the MRC has now
-   * @param closed files whose open it has counted, and that were closed meanwhile
+   * @param subjects the cache keys of the changes that the MRC now has
+   * @param closed files whose open the MRC has counted, and that were closed meanwhile
    */
   record Over(List<Long> subjects, List<Long> closed) {}
 
   private final BacklogFile file;
   private final Deque<Waiting> waiting = new ArrayDeque<>();
 
-  /** Those that the MRC has not counted, with the number of the change that makes them. */
+  /** Open files that the MRC has not counted, with the number of the change that creates each. */
   private final Map<Long, Long> open = new HashMap<>();
 
-  /** Of these: it was asked to, and may have. */
+  /** The subset of {@link #open} that was sent to the MRC, which may have counted them. */
   private final Set<Long> sent = new HashSet<>();
 
   private final Set<Long> closed = new HashSet<>();
   private Optional<Batch> underWay = Optional.empty();
   private long last;
 
-  /** With what is in the file: all files that it makes may be open. */
+  /** Loads the changes in the file, and treats all files that they create as open. */
   Backlog(BacklogFile file, long nanos) {
     this.file = file;
     for (BacklogFile.Noted noted : file.all()) {
@@ -98,10 +101,10 @@ final class Backlog {
   }
 
   /**
-   * False where it takes no more now.
+   * Appends a change; returns false if the backlog is full or overdue.
    *
-   * @param opens it makes a file that is open then
-   * @param before is told its number before it counts
+   * @param opens whether the change creates a file and leaves it open
+   * @param before receives the change's number before the record becomes valid
    */
   boolean add(
       Deferred change, List<Long> subjects, boolean opens, long nanos, LongConsumer before) {
@@ -140,12 +143,12 @@ final class Backlog {
     return Optional.ofNullable(waiting.peekLast()).map(w -> w.noted().change().at());
   }
 
-  /** Whether the MRC has all up to that number. */
+  /** Whether the MRC has all changes up to that number. */
   boolean isTaken(long number) {
     return waiting.isEmpty() || first() > number;
   }
 
-  /** Those that are open, and not counted. */
+  /** Returns the open files that the MRC has not counted. */
   Set<Long> uncounted() {
     return Set.copyOf(open.keySet());
   }
@@ -155,7 +158,7 @@ final class Backlog {
     return open.containsKey(inode) && !sent.contains(inode);
   }
 
-  /** The first open of a file ends; false where the MRC has to be told now. */
+  /** Closes the open that created a file; returns false if the caller must notify the MRC. */
   boolean closes(long inode) {
     if (sent.contains(inode)) {
       return closed.add(inode);
@@ -163,7 +166,7 @@ final class Backlog {
     return open.remove(inode) != null;
   }
 
-  /** What to send, unless something is on its way; {@link #answered} follows. */
+  /** Returns the next batch, unless one is in flight. The caller then calls {@link #answered}. */
   Optional<Batch> next() {
     if (underWay.isPresent() || waiting.isEmpty()) {
       return Optional.empty();
@@ -179,7 +182,9 @@ final class Backlog {
   }
 
   /**
-   * @param upTo the MRC has all up to that number; 0 where it has not said
+   * Completes the batch in flight.
+   *
+   * @param upTo the MRC has all changes up to this number; 0 if unknown
    */
   Over answered(long upTo) {
     Batch batch = underWay.orElseThrow();

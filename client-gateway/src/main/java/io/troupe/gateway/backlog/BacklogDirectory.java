@@ -35,10 +35,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A shelf of files, each locked by its process. Others may write to the directory, too: only files
- * of this user count.
+ * Stores backlogs as files in a local directory, each locked by its process. Other users may write
+ * to the directory, so only the current user's files are considered.
  *
- * @param volume names the files that this shelf hands over
+ * @param volume the id in the names of the files that this store replays
  */
 public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer serializer)
     implements BacklogShelf, BacklogFile.Codec {
@@ -48,7 +48,10 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
   private static final Pattern NAME =
       Pattern.compile(PREFIX + "(.{36})-([0-9]{1,4})-.*-([0-9a-f]+)");
 
-  /** It must not look at its own locks: whichever descriptor of a file it closes, they are gone. */
+  /**
+   * Marks this process's files. It must not probe them, because closing any descriptor of a file
+   * releases the process's locks on it.
+   */
   private static final String PROCESS =
       "-%d-%d-"
           .formatted(
@@ -112,7 +115,7 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
     }
   }
 
-  /** Written first: a store into a hole of a full disk would be a crash. */
+  /** Fills the file with zeros first: on a full disk, a store into a mapped hole would crash. */
   private Locked make(Path path, int partition, long holder) throws IOException {
     FileChannel channel =
         FileChannel.open(
@@ -161,11 +164,11 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
               path, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
       Optional<Entry> taken = Optional.empty();
       try {
-        // A dead process may have a thread left, and with it its locks; and two may hand over at
-        // once.
+        // A dead process may have a thread left, and with it its locks. Concurrent replays are
+        // safe.
         boolean isDead =
             dead.isPresent() && name.group(3).equals(Long.toHexString(dead.getAsLong()));
-        // One that is short may be just about to be locked.
+        // A short file may be new, and about to be locked by its creator.
         if (channel.size() == BacklogFile.BYTES && (channel.tryLock() != null || isDead)) {
           Locked left =
               new Locked(
@@ -182,7 +185,7 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
         }
       }
     } catch (NoSuchFileException | OverlappingFileLockException e) {
-      return Optional.empty(); // another mount sees to it
+      return Optional.empty(); // another mount is handling the file
     } catch (IOException e) {
       LOG.warn("file={} event=backlog-not-read cause=\"{}\"", path, e.toString());
       return Optional.empty();
@@ -214,7 +217,7 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
     if (isOfThisVolume) {
       return Optional.of(left);
     }
-    // The next mount of that volume needs the file to release the claims of its holder.
+    // The next mount of that volume needs the file to release the holder's exclusive delegations.
     if (file.isEmpty()
         && Files.getLastModifiedTime(left.path())
             .toInstant()

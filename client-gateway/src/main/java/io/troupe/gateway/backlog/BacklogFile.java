@@ -12,16 +12,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The deferred changes of one holder in one partition, in memory that outlives its process, which
- * may die between any two stores. Not thread-safe.
+ * Stores the buffered changes of one client in one partition, in memory that survives the process.
+ * The process may die between any two stores. Not thread-safe.
  *
  * <pre>
  *   0        8      16       24      32    64
  *   | format | boot | holder | begin | end | ring of records: length (4) | number (8) | change |
  * </pre>
  *
- * Begin and end count all bytes that were ever written; a record counts once the end is behind it.
- * Nothing is synced, so that it holds only until the machine is started anew.
+ * Begin and end count all bytes ever written. A record is valid once end has advanced past it.
+ * Nothing is synced, so the contents are valid only until the machine reboots.
  */
 public final class BacklogFile {
   public static final int BYTES = 256 << 10;
@@ -35,7 +35,7 @@ public final class BacklogFile {
   private static final int RECORD_HEADER = Integer.BYTES + Long.BYTES;
   private static final VarHandle WORD = ValueLayout.JAVA_LONG.varHandle();
 
-  /** Of changes. */
+  /** Serializes changes. */
   public interface Codec {
     byte[] encode(Deferred change);
 
@@ -43,9 +43,9 @@ public final class BacklogFile {
   }
 
   /**
-   * One that is in it.
+   * A record in the ring.
    *
-   * @param end where the next one begins
+   * @param end the position of the next record
    */
   record Noted(long number, Deferred change, long end) {}
 
@@ -59,7 +59,7 @@ public final class BacklogFile {
     this.codec = codec;
   }
 
-  /** A new one, in memory that is all zeros. */
+  /** Initializes a backlog in zero-filled memory. */
   public static BacklogFile begin(MemorySegment memory, Codec codec, long holder) {
     WORD.setRelease(memory, (long) BOOT, Boot.ID);
     WORD.setRelease(memory, (long) HOLDER, holder);
@@ -75,7 +75,7 @@ public final class BacklogFile {
     return word(0) > FORMAT;
   }
 
-  /** False where the disk may have only parts of it. */
+  /** Returns false after a reboot, when only parts of the file may have reached the disk. */
   boolean isOfThisBoot() {
     return word(BOOT) == Boot.ID;
   }
@@ -93,9 +93,9 @@ public final class BacklogFile {
   }
 
   /**
-   * Notes a change; empty where there is no room.
+   * Appends a change; returns empty if the ring is full.
    *
-   * @param before is run when there is
+   * @param before runs before the record is written, if it fits
    */
   Optional<Noted> add(long number, Deferred change, Runnable before) {
     byte[] encoded = codec.encode(change);
@@ -122,7 +122,7 @@ public final class BacklogFile {
     WORD.setRelease(memory, (long) BEGIN, word(END));
   }
 
-  /** With all before it. */
+  /** Removes the record and all earlier ones. */
   void remove(Noted last) {
     WORD.setRelease(memory, (long) BEGIN, last.end());
   }

@@ -4,26 +4,26 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Where the backlogs of one volume lie. */
+/** Stores the backlog files of one volume. */
 public interface BacklogShelf {
-  /** One of them. */
+  /** A backlog file that this process has open. */
   interface Entry {
     int partition();
 
     BacklogFile file();
 
-    /** It is removed where it is empty, and else left for the next mount. */
+    /** Deletes the file if it is empty, and otherwise leaves it for the next mount. */
     void putBack();
   }
 
-  /** Empty where there is no room. */
+  /** Creates a backlog file; returns empty if there is no space. */
   Optional<Entry> begin(int partition, long holder);
 
   /**
-   * Those whose process has ended. An empty one still names a holder whose claims have to be
-   * released.
+   * Returns the backlogs whose process has exited. An empty one still names a holder whose
+   * exclusive delegations must be released.
    *
-   * @param dead a holder of which that is known
+   * @param dead a holder that is known to be dead
    */
   List<Entry> abandoned(OptionalLong dead);
 }

@@ -40,21 +40,25 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The backlogs of one client in one volume. It defers nothing before it has a shelf. Thread-safe.
+ * Manages the backlogs of one client in one volume. No change is buffered before {@link #begin}.
+ * Thread-safe.
  */
 public final class Backlogs {
   private static final Result<Done> OK = Result.ok(Done.DONE);
 
-  /** Longer than it is tried to take a mount over. */
+  /** Longer than an attempt to take a mount over. */
   private static final Duration KEPT_OPEN = Duration.ofMinutes(2);
 
-  /** Room in the backlog, a claim, numbers, an allowance, and the change. */
+  /**
+   * One attempt each for backlog space, an exclusive delegation, inode numbers, an allowance, and
+   * the change itself.
+   */
   private static final int TRIES = 5;
 
   /**
-   * What it works with.
+   * The dependencies of metadata write-back.
    *
-   * @param mrc of no holder: it waits for no backlog
+   * @param mrc an MRC client without delegations, which waits for no backlog
    */
   public record Around(
       VolumeId volume,
@@ -69,17 +73,17 @@ public final class Backlogs {
     }
   }
 
-  /** Tells what a change comes to. */
+  /** Computes the result of a change from the cache. */
   interface Foresight {
     Optional<Foreseen> of(Forecast forecast, Supplier<Optional<Forecast.Place>> places);
   }
 
-  /** What a change is, for a backlog. */
+  /** How the backlog treats a change. */
   enum Kind {
     PLAIN,
-    /** It makes a file that is open then. */
+    /** Creates a file and leaves it open. */
     OPENING,
-    /** It follows from writes. */
+    /** Results from data writes. */
     REPORT
   }
 
@@ -101,9 +105,9 @@ public final class Backlogs {
   }
 
   /**
-   * From now on changes are deferred.
+   * Enables write-back.
    *
-   * @param inARow when so many have come, each within a second of the one before
+   * @param inARow changes are buffered after this many, each within a second of the previous one
    */
   public void begin(BacklogShelf shelf, int inARow) {
     deferring = Optional.of(new Deferring(shelf, new ChangePace(inARow)));
@@ -117,7 +121,7 @@ public final class Backlogs {
     return lanes.getOrDefault(partition, Optional.empty()).map(Lane::courier);
   }
 
-  /** Completes with nothing where the MRC is to be asked. */
+  /** Tries to buffer a change; completes with empty if the caller must send it to the MRC. */
   CompletionStage<Optional<Foreseen>> defer(
       PartitionId partition, Kind kind, Memo memo, Foresight foresight) {
     return deferring
@@ -130,7 +134,7 @@ public final class Backlogs {
         .orElseGet(Backlogs::none);
   }
 
-  /** MRCs of release 0.2 neither authorize, charge nor audit deferred changes. */
+  /** MRCs of release 0.2 neither authorize, charge nor audit buffered changes. */
   private boolean mayDefer() {
     return around.cluster().grant().map(Grant::writes).orElse(true)
         && (around.cluster().view().protocol() >= Protocol.BULK_TRANSFERS
@@ -145,9 +149,10 @@ public final class Backlogs {
   }
 
   /**
-   * Issues a voucher from this mount's allowance; completes with false if the MRC has to be asked.
+   * Issues a voucher from this mount's allowance; completes with false if the caller must ask the
+   * MRC.
    *
-   * @param heldBytes how far the writer's voucher reaches so far
+   * @param heldBytes the end offset that the writer's current voucher covers
    */
   public CompletionStage<Boolean> vouch(
       VolumeCommand.Writer writer, int truncateEpoch, long heldBytes, long reachBytes) {
@@ -155,7 +160,7 @@ public final class Backlogs {
         writer, (f, places) -> f.vouch(writer, truncateEpoch, heldBytes, reachBytes));
   }
 
-  /** Shortens a voucher; completes with false if the MRC has to be told. */
+  /** Shortens a voucher; completes with false if the caller must send this to the MRC. */
   public CompletionStage<Boolean> returnVoucher(VolumeCommand.Writer writer, long reachBytes) {
     return deferOfWriter(writer, (f, places) -> f.returnVoucher(writer, reachBytes));
   }
@@ -234,7 +239,7 @@ public final class Backlogs {
   /**
    * Adds a change to the backlog, if the mount has the quota for it.
    *
-   * @param uncovered is told the cost, if no allowance covers it
+   * @param uncovered receives the cost if no allowance covers it
    */
   private boolean add(Wish wish, Foreseen change, Consumer<Foreseen.Cost> uncovered) {
     BooleanSupplier add =
@@ -265,7 +270,7 @@ public final class Backlogs {
             });
   }
 
-  /** Whether the MRC has the change that another process has noted so. */
+  /** Whether the MRC has applied the change whose id a previous process saved. */
   CompletionStage<Result<Boolean>> isTaken(PartitionId partition, Memo.Note note) {
     CompletionStage<Result<Taken>> answer =
         around
@@ -341,7 +346,7 @@ public final class Backlogs {
     return CompletableFuture.completedFuture(Result.ok(Optional.empty()));
   }
 
-  /** The partitions in which something is deferred. */
+  /** Returns the partitions that have unflushed changes. */
   public List<Integer> behind() {
     List<Integer> behind = new ArrayList<>(1);
     lanes.forEach(
@@ -353,7 +358,7 @@ public final class Backlogs {
     return behind;
   }
 
-  /** The first open of a file ends; false where the MRC has to be told now. */
+  /** Closes the open that created a file; returns false if the caller must notify the MRC. */
   public boolean closes(long inode) {
     return courier(PartitionId.numberOf(inode)).filter(c -> c.closes(inode)).isPresent();
   }
@@ -385,12 +390,11 @@ public final class Backlogs {
   }
 
   /**
-   * Hands over what processes have left that are no more. The files that they have made count as
-   * open for a while: whoever takes such a mount over may find one of them open, and without a
-   * name.
+   * Replays the backlogs of dead processes. The files that they created stay open for a while,
+   * because a process that takes such a mount over may find one of them open and unlinked.
    *
    * @param dead see {@link BacklogShelf#abandoned}
-   * @return EIO where something is left
+   * @return EIO if some changes remain unflushed
    */
   public CompletionStage<Result<Done>> recover(BacklogShelf shelf, OptionalLong dead) {
     CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(OK);
@@ -417,7 +421,9 @@ public final class Backlogs {
             });
   }
 
-  /** In the background, so that an unavailable partition with an empty backlog delays no mount. */
+  /**
+   * Runs in the background, so that an unavailable partition with an empty backlog delays no mount.
+   */
   private void releaseClaims(BacklogShelf.Entry left, Courier courier) {
     long holder = left.file().holder();
     CompletionStage<Result<Done>> released =
@@ -429,7 +435,7 @@ public final class Backlogs {
     var unused = released.whenComplete((result, failure) -> courier.end());
   }
 
-  /** Defers nothing more; what the MRC does not have by now is left for the next mount. */
+  /** Disables write-back. Unflushed changes are left for the next mount. */
   public void end() {
     deferring = Optional.empty();
     couriers().forEach(Courier::end);

@@ -29,20 +29,24 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Changes of the namespace: each is answered here, where that may be, and else by the MRC.
+ * Completes each metadata change locally if write-back allows it, and otherwise sends it to the
+ * MRC.
  *
- * @param backlogs empty where all go to the MRC
+ * @param backlogs empty if all changes go to the MRC
  */
 public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs) {
-  /** Where a create has come to. */
+  /** The outcome of an attempt to buffer a create. */
   public sealed interface Created {
-    /** It is open once, which the backlog tells the MRC; see {@link Backlogs#closes}. */
+    /**
+     * The create is buffered. The backlog reports the file's one open to the MRC; see {@link
+     * Backlogs#closes}.
+     */
     record Here(FileDescription file) implements Created {}
 
-    /** By a process before, for the same request. */
+    /** A previous process has created the file for the same request. */
     record Before(long inode) implements Created {}
 
-    /** The MRC has to be asked. */
+    /** The caller must send the create to the MRC. */
     record Not() implements Created {}
   }
 
@@ -55,9 +59,9 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
   }
 
   /**
-   * One of three ways.
+   * Buffers a change, finds it already applied, or sends it to the MRC.
    *
-   * @param carriedOut is told the inode, where a process before has deferred it and died
+   * @param carriedOut receives the inode if a previous process buffered the change and died
    */
   private <T> CompletionStage<Result<T>> change(
       long inode,
@@ -118,7 +122,6 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
     return backlogs.isPresent() && backlogs.get().refused().forgetName(parent, name);
   }
 
-  /** A change that removes a name. */
   private CompletionStage<Result<Done>> done(
       long parent,
       Name name,
@@ -151,7 +154,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
     return type.bits() | (mode & FileType.PERMISSION_MASK);
   }
 
-  /** A regular file that is open then. */
+  /** Creates a regular file and leaves it open. */
   public CompletionStage<Result<Created>> create(
       long parent, Name name, int mode, Caller caller, Memo memo) {
     var unused = forgetRefusal(parent, name);
@@ -240,7 +243,9 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
   }
 
   /**
-   * @param beforeMrc is run where that is asked
+   * Removes a name.
+   *
+   * @param beforeMrc runs first if the request goes to the MRC
    */
   public CompletionStage<Result<Done>> unlink(long parent, Name name, Runnable beforeMrc) {
     return done(
@@ -264,7 +269,9 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
   }
 
   /**
-   * @param beforeMrc is run where that is asked
+   * Renames a directory entry.
+   *
+   * @param beforeMrc runs first if the request goes to the MRC
    */
   public CompletionStage<Result<Done>> rename(
       long parent,
@@ -302,7 +309,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
     return setAttributes(inode, change, Memo.NONE);
   }
 
-  /** The same for the user of a memo. */
+  /** Changes attributes on behalf of the request's user. */
   public CompletionStage<Result<Attributes>> setAttributes(
       long inode, AttributeChange change, Memo memo) {
     return ofInode(

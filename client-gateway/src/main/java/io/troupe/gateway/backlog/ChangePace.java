@@ -3,8 +3,8 @@ package io.troupe.gateway.backlog;
 import java.time.Duration;
 
 /**
- * Whether it pays to defer: a change that comes alone would cost more, and make others wait for
- * this mount. Thread-safe.
+ * Detects bursts of metadata changes, for which write-back pays off. Buffering an isolated change
+ * would cost more, and make other clients wait for this mount. Thread-safe.
  */
 final class ChangePace {
   private static final long GAP_NANOS = Duration.ofSeconds(1).toNanos();
@@ -14,14 +14,18 @@ final class ChangePace {
   private long lastNanos;
 
   /**
-   * @param inARow so many go to the MRC first
+   * Creates a detector.
+   *
+   * @param inARow the number of changes that go to the MRC before write-back starts
    */
   ChangePace(int inARow) {
     this.inARow = inARow;
   }
 
   /**
-   * @param counts false for what only follows from other calls
+   * Records a change and returns whether it is part of a burst.
+   *
+   * @param counts false for a change that only results from other calls
    */
   synchronized boolean isBrisk(long nanos, boolean counts) {
     if (nanos - lastNanos > GAP_NANOS) {

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands one {@link Backlog} over: when a batch is full, when somebody waits, or after a moment.
- * What is not answered it sends again for as long as this client lives. Thread-safe.
+ * Flushes one {@link Backlog} to the MRC when a batch is full, when a caller waits, or after a
+ * short delay. Unanswered batches are resent for as long as the client lives. Thread-safe.
  */
 final class Courier {
   private static final Logger LOG = LoggerFactory.getLogger(Courier.class);
@@ -39,11 +39,11 @@ final class Courier {
 
   private record Waiter(long number, CompletableFuture<Result<Done>> over) {}
 
-  /** Asks that the batch with a certain change be synced. Guarded by the courier's monitor. */
+  /** Asks that the batch with a certain change be synced. Guarded by the flusher's monitor. */
   private static final class SyncRequest {
     final long number;
 
-    /** The batch under way has the change, and was sent to be synced. */
+    /** The batch in flight contains the change, and requests a sync. */
     boolean isSent;
 
     boolean isSynced;
@@ -66,7 +66,7 @@ final class Courier {
   private final RefusedChanges refused;
 
   /**
-   * With what is in the file.
+   * Starts with the changes that are in the file.
    *
    * @param refused receives the changes that the MRC refuses
    */
@@ -80,7 +80,7 @@ final class Courier {
     this.isBehind = backlog.size() > 0;
   }
 
-  /** Whether the MRC may lack something. */
+  /** Whether the MRC may lack some changes. */
   boolean isBehind() {
     return isBehind;
   }
@@ -89,20 +89,20 @@ final class Courier {
     return !hasEnded && around.timer().nanos() - unwelcomeUntil >= 0;
   }
 
-  /** It takes nothing for a second. */
+  /** Stops accepting changes for a second. */
   synchronized void pause() {
     unwelcomeUntil = around.timer().nanos() + Duration.ofSeconds(1).toNanos();
   }
 
   /**
-   * Within a backlog no time goes back, though the clock does: it would be taken for that of
-   * others.
+   * Keeps the timestamps in a backlog monotonic if the clock goes back. Otherwise a later timestamp
+   * would be mistaken for another client's change.
    */
   synchronized FileTime notBeforeLast(FileTime now) {
     return backlog.lastTime().filter(last -> last.compareTo(now) > 0).orElse(now);
   }
 
-  /** False where it takes no more now; else {@link #added} follows. */
+  /** Appends a change; returns false if the backlog rejects it. On success, call {@link #added}. */
   synchronized boolean add(Foreseen change, boolean opens, Memo memo) {
     boolean isAdded =
         !hasEnded
@@ -141,7 +141,7 @@ final class Courier {
     return Optional.of(over);
   }
 
-  /** To be called without a monitor. */
+  /** Sends a batch now or after the delay. The caller must hold no monitor. */
   void added() {
     boolean isNow;
     synchronized (this) {
@@ -185,7 +185,7 @@ final class Courier {
     return backlog.uncounted();
   }
 
-  /** Completes when the MRC has all that is there now, or has not answered in time. */
+  /** Completes when the MRC has all changes queued so far, or the request times out. */
   CompletionStage<Result<Done>> handOver() {
     CompletableFuture<Result<Done>> over = new CompletableFuture<>();
     synchronized (this) {
@@ -199,11 +199,11 @@ final class Courier {
   }
 
   /**
-   * As {@link #handOver}, and has the MRC sync its log with the last batch, which saves the round
-   * trip of a separate sync.
+   * Like {@link #handOver}, but the MRC also syncs its log with the last batch, which saves the
+   * round trip of a separate sync.
    *
-   * @return false if a sync is still needed: there was nothing to send, the last change was on its
-   *     way already, or its batch was refused
+   * @return false if a sync is still needed: there was nothing to send, the last change was already
+   *     in flight, or its batch was refused
    */
   CompletionStage<Result<Boolean>> handOverAndSync() {
     SyncRequest request;
@@ -283,7 +283,7 @@ final class Courier {
         switch (result) {
           case Result.Ok<Taken>(Taken taken) -> taken(batch, taken);
           case Result.Failed<Taken> f ->
-              f.errno() == Errno.ESTALE ? Long.MAX_VALUE : 0; // with its volume
+              f.errno() == Errno.ESTALE ? Long.MAX_VALUE : 0; // the volume is gone
         };
     counting.forEach((number, counted) -> counted.accept(number <= upTo));
     Backlog.Over over;
@@ -354,7 +354,7 @@ final class Courier {
     told.forEach(w -> w.over().complete(result.map(taken -> Done.DONE)));
   }
 
-  /** What is left stays for the next mount. */
+  /** Stops flushing. The remaining changes are left for the next mount. */
   void end() {
     synchronized (this) {
       if (hasEnded) {

@@ -15,12 +15,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 
 /**
- * The quota that one partition has set aside for this mount's deferred changes, see {@link
+ * The quota that one partition has reserved for this mount's buffered changes; see {@link
  * VolumeCommand.Allow}. Files and bytes have separate allowances, since they run out at different
  * times. Thread-safe.
  */
 final class HeldAllowances {
-  /** Each costs a round trip and a sync, and is granted while four times as much is left. */
+  /**
+   * The size of an allowance. Each costs a round trip and a sync, and is granted while four times
+   * as much quota is left.
+   */
   private static final Amount WANTED = new Amount(8 << 20, 256);
 
   private static final long VALID_NANOS = VolumeCommand.ALLOWANCE_VALIDITY.toNanos();
@@ -72,7 +75,7 @@ final class HeldAllowances {
 
   /**
    * Draws the cost of a change, and adds the change to the backlog in the same step: an allowance
-   * is returned only after all its uses were handed over.
+   * is returned only after all changes that used it were flushed.
    */
   synchronized boolean draw(Foreseen.Cost cost, BooleanSupplier add) {
     Optional<Allowance> found = valid(Key.of(cost)).filter(a -> covers(a.left, cost.amount()));
@@ -84,8 +87,8 @@ final class HeldAllowances {
   }
 
   /**
-   * Asks for an allowance, unless a request is under way or was refused in the last second.
-   * Completes with whether the change should be tried again.
+   * Requests an allowance, unless a request is in flight or was refused in the last second.
+   * Completes with whether the change should be retried.
    */
   CompletionStage<Boolean> more(Foreseen.Cost cost) {
     Key key = Key.of(cost);
@@ -102,7 +105,7 @@ final class HeldAllowances {
       asked = new Allowance(++numbers, around.timer().nanos());
       latest.put(key, asked);
     }
-    // A gate checks the inode, so the MRC has to have it.
+    // The gate checks permissions on the inode, so its buffered changes must reach the MRC first.
     CompletionStage<?> ready =
         around.cluster().isLimited() && around.holder().isDeferred(cost.inode())
             ? courier.handOver()

@@ -19,7 +19,10 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Reads of the namespace: from what is held, else by the MRC, behind what is deferred of it. */
+/**
+ * Serves metadata reads from the delegation cache, or else from the MRC after the buffered changes
+ * that they depend on.
+ */
 public record HeldReads(VolumeId volume, Mrc mrc, Holder holder) {
   /** The kernel asks for about 25 entries at a time; the rest is kept for its next requests. */
   private static final int READ_AHEAD_ENTRIES = 128;
@@ -28,7 +31,7 @@ public record HeldReads(VolumeId volume, Mrc mrc, Holder holder) {
     return PartitionId.ofInode(volume, inode);
   }
 
-  /** Of one inode. */
+  /** Sends a read request about one inode to the MRC. */
   public <T> CompletionStage<Result<T>> of(
       long inode, Function<ActorRef<Result<T>>, VolumeCommand.Read> command) {
     return mrc.about(inode).read(partition(inode), command);
@@ -58,7 +61,7 @@ public record HeldReads(VolumeId volume, Mrc mrc, Holder holder) {
             (Result<Attributes> found) ->
                 switch (found) {
                   case Result.Ok<Attributes>(Attributes a) -> LongStream.of(a.inode());
-                  // It may not have the directory yet.
+                  // The MRC may not have the directory yet.
                   case Result.Failed<Attributes> f ->
                       f.errno() == Errno.ENOENT ? LongStream.empty() : LongStream.of(parent);
                 });

@@ -10,12 +10,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Who keeps count of what the MRC knows to be open. */
+/** The backlog's interface to the client's record of the opens that the MRC has counted. */
 public interface NewOpens {
-  /** For whom files are open. */
+  /** Returns the session that owns the opens. */
   ActorRef<SessionEvent> session();
 
-  /** Before the MRC is asked to count an open; what it returns is told whether it has. */
+  /**
+   * Called before the MRC is asked to count an open. The returned callback receives whether it did.
+   */
   Consumer<Boolean> counting(long inode);
 
   /** Completes when the OSDs have the buffered writes of those files, or with EIO. */
@@ -23,9 +25,9 @@ public interface NewOpens {
     return CompletableFuture.completedFuture(Result.ok(Done.DONE));
   }
 
-  /** Gives one back that was counted. */
+  /** Releases a counted open. */
   void close(long inode);
 
-  /** Tells of those that were given back: what nobody has open goes faster. */
+  /** Sends the pending closes, because the MRC deletes a file faster if it is not open. */
   void tellCloses(PartitionId partition);
 }

@@ -17,7 +17,9 @@ import java.util.stream.Collectors;
  * them get EIO and no others do. Thread-safe.
  */
 public final class RefusedChanges {
-  /** Of each kind: several full backlogs. The oldest entries are forgotten first. */
+  /**
+   * The limit of each set, enough for several full backlogs. The oldest entries are dropped first.
+   */
   private static final int MAX_ENTRIES = 1 << 14;
 
   private record EntryName(long directory, Name name) {}
@@ -31,7 +33,7 @@ public final class RefusedChanges {
   private final AtomicLong batches = new AtomicLong();
   private Consumer<Set<Long>> listener = inodes -> {};
 
-  /** Sets who is told the inodes of each refusal. It is called under this object's monitor. */
+  /** Sets the listener for the inodes of each refusal. It is called under this object's monitor. */
   public synchronized void onRefusal(Consumer<Set<Long>> listener) {
     this.listener = listener;
   }
@@ -111,7 +113,7 @@ public final class RefusedChanges {
     return unreported.stream().filter(inode -> !neverCreated.contains(inode)).toList();
   }
 
-  /** As {@link #isUnreported}, for an fsync that reports them now. */
+  /** Returns and clears {@link #isUnreported}, for an fsync that reports the refusal now. */
   public synchronized boolean report(long inode) {
     return unreported.remove(inode);
   }

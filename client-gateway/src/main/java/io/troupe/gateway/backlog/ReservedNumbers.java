@@ -13,9 +13,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Numbers for new inodes of one partition, which the MRC has given in advance. Thread-safe. */
+/**
+ * Inode numbers and OSD placements that the MRC has reserved in advance for new inodes of one
+ * partition. Thread-safe.
+ */
 final class ReservedNumbers {
-  /** Then OSDs may have become full, or gone. */
+  /** Older placements may name OSDs that have become full or gone offline. */
   private static final long FRESH_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** Consecutive numbers, and when they were asked for. */
@@ -72,7 +75,7 @@ final class ReservedNumbers {
     var unused = more();
   }
 
-  /** Asks once, unless that is under way; completes with whether there are some. */
+  /** Requests a run, unless a request is in flight; completes with whether one was granted. */
   CompletionStage<Boolean> more() {
     CompletableFuture<Boolean> answered = new CompletableFuture<>();
     long previous;

@@ -1,9 +1,10 @@
 /**
- * Changes that a mount answers by itself. While it makes many in a row, it claims the directories
- * and files that nobody else holds, tells from what it knows what each change comes to ({@link
- * io.troupe.gateway.delegation.Forecast}), notes it in a file that outlives its process, and hands
- * them over in their order, many at a time. Whatever else it asks an MRC waits for those that it
- * depends on. Start at {@link io.troupe.gateway.backlog.ChangeCalls}.
+ * Metadata write-back. During a burst of changes, a mount acquires exclusive delegations on the
+ * directories and files that no other client holds. It computes the result of each change from its
+ * cache ({@link io.troupe.gateway.delegation.Forecast}), appends the change to a queue (the
+ * backlog) in a file that survives the process, and flushes the queue in order, in batches. Any
+ * other MRC request waits for the changes that it depends on. Start at {@link
+ * io.troupe.gateway.backlog.ChangeCalls}.
  */
 @NullMarked
 package io.troupe.gateway.backlog;

@@ -8,19 +8,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Memory that callers lend to the client, whose own threads use it. */
+/** Makes an application's buffers safe to use on the client's I/O threads. */
 final class CallerMemory {
-  /** What is longer no file takes in at once, and says so. */
+  /** Larger buffers are not copied, because the read or write rejects them anyway. */
   private static final long MAX_BYTES = 64L << 20;
 
-  /** Any other thread than the caller's. */
+  /** A thread other than the caller's, to test for confinement. */
   private static final Thread OTHER = Thread.ofPlatform().unstarted(() -> {});
 
   private CallerMemory() {}
 
   /**
-   * Has a read put its bytes there, each of them only if the arena is still open. Where no other
-   * thread may do so, it goes into a buffer of the client's own, and the caller waits here for it.
+   * Runs a read into the segment, which is written only while its arena is open. If other threads
+   * cannot access it, this blocks, reads into a temporary buffer and copies.
    */
   static CompletionStage<Result<Integer>> readInto(
       MemorySegment memory, Function<MemorySegment, CompletionStage<Result<Integer>>> read) {
@@ -34,7 +34,7 @@ final class CallerMemory {
     MemorySegment own = MemorySegment.ofArray(new byte[(int) memory.byteSize()]);
     CompletableFuture<Result<Integer>> done = read.apply(own).toCompletableFuture();
     done.handle((result, failure) -> Done.DONE).join();
-    return done.thenApply( // at once, and so on this thread
+    return done.thenApply( // already complete, so it runs on this thread
         result ->
             result.map(
                 bytes -> {
@@ -44,9 +44,9 @@ final class CallerMemory {
   }
 
   /**
-   * What a write may take its bytes from: a copy of all but byte arrays. Native memory is read by
-   * its address where a message is made, and its caller, who may have stopped waiting, can free it
-   * at any time.
+   * Returns a safe source for a write: a copy, unless the segment is a byte array. Native memory is
+   * read by address during serialization, and a caller that has stopped waiting can free it at any
+   * time.
    */
   static MemorySegment toWriteFrom(MemorySegment memory) {
     requireUsable(memory);
@@ -68,7 +68,7 @@ final class CallerMemory {
     return isByteArray(memory) || (memory.isNative() && memory.isAccessibleBy(OTHER));
   }
 
-  /** A read-only segment does not tell what it is of. */
+  /** False for a read-only segment, which hides its backing array. */
   private static boolean isByteArray(MemorySegment memory) {
     return memory.heapBase().filter(base -> base instanceof byte[]).isPresent();
   }

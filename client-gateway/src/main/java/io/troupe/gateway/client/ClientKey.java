@@ -27,7 +27,10 @@ final class ClientKey implements AutoCloseable {
 
   private final Config config;
 
-  /** By the settings themselves; one that was found is not this process's to replace. */
+  /**
+   * Whether the settings name the key. This process must not replace a key that it has only
+   * discovered.
+   */
   private final boolean isNamed;
 
   private final Security security;
@@ -39,7 +42,7 @@ final class ClientKey implements AutoCloseable {
     this.security = security;
   }
 
-  /** Throws an {@link FsException} EACCES for one that cannot be used. */
+  /** Loads the key. Throws an {@link FsException} with EACCES if it is unusable. */
   static ClientKey of(Config given, List<String> nodes) {
     Config config = LocalNodes.complete(given, nodes);
     try {
@@ -55,14 +58,16 @@ final class ClientKey implements AutoCloseable {
     }
   }
 
-  /** Whether a node of this machine, started at the same moment, has left another one by now. */
+  /**
+   * Whether a local node that was starting concurrently has since provided a different key file.
+   */
   boolean isOutdated(Config given, List<String> nodes) {
     return KeyFile.of(LocalNodes.complete(given, nodes))
         .filter(now -> !KeyFile.of(config).equals(Optional.of(now)))
         .isPresent();
   }
 
-  /** The settings that name it. */
+  /** Returns the settings, including the key's path. */
   Config config() {
     return config;
   }
@@ -71,7 +76,7 @@ final class ClientKey implements AutoCloseable {
     return security;
   }
 
-  /** That of a node on this machine is that node's to renew, and that of a login nobody's. */
+  /** Starts automatic renewal. A local node renews its own key, and login keys are not renewed. */
   void keepFresh(Supplier<DirectoryView> view) {
     renewal =
         KeyFile.of(config)
@@ -89,7 +94,10 @@ final class ClientKey implements AutoCloseable {
                                 : Optional.empty()));
   }
 
-  /** Empty where the key is not why; takes some seconds. */
+  /**
+   * Explains why the node refuses the key, or returns empty if the key is not the cause. Blocks for
+   * some seconds.
+   */
   Optional<String> whyRefused(String address) {
     return Probe.whyRefused(address, security, WITHOUT_KEY);
   }

@@ -1,19 +1,19 @@
 package io.troupe.gateway.client;
 
-/** How new what is read of a volume's names and attributes has to be. */
+/** The consistency level for reads of a volume's names and attributes. */
 public enum Consistency {
-  /** It has everything that any client was acknowledged. */
+  /** Reads see every change that was acknowledged to any client. */
   STRICT,
   /**
-   * It may be {@code troupe.gateway.staleness} old, and older while no master of the metadata is to
-   * be found: then names and attributes can be read nevertheless. The client's own changes are
-   * always there. Makes a difference for volumes whose metadata are on several MRCs.
+   * Reads may be stale by {@code troupe.gateway.staleness}. While the metadata has no master, they
+   * still succeed and may be older. The client always sees its own changes. This matters only for
+   * volumes with metadata on several MRCs.
    */
   RELAXED,
   /**
-   * A mount takes no delegations: its kernel shows names and attributes for {@code
-   * troupe.fuse.entry-timeout} as they were, and an open sees what was closed before. Nobody waits
-   * for it. To the Java client, which keeps nothing, it is {@link #STRICT}.
+   * A mount takes no delegations, so other clients never wait for it. Its kernel caches names and
+   * attributes for {@code troupe.fuse.entry-timeout}, and an open sees all data of earlier closes.
+   * For the Java client, which has no cache, this equals {@link #STRICT}.
    */
   CLOSE_TO_OPEN
 }

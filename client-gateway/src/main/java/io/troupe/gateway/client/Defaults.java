@@ -6,23 +6,23 @@ import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
 import java.util.Map;
 
-/** Troupe's documented settings, as a program has them that is no node. */
+/** Supplies Troupe's default settings to client programs. */
 final class Defaults {
   private static final String REFERENCE = "reference.conf";
 
   private Defaults() {}
 
-  /** What a program sets by {@code -D} or in an {@code application.conf}, over the defaults. */
+  /** Loads system properties and the program's {@code application.conf}, on top of the defaults. */
   static Config load() {
     return over(ConfigFactory.defaultOverrides().withFallback(ConfigFactory.defaultApplication()));
   }
 
   /**
-   * Completes a configuration.
+   * Adds the defaults to a configuration.
    *
-   * @param config with nothing of ours, or all that an {@code application.conf} of some version
-   *     had; what {@link ConfigFactory#load()} gives has defaults of libraries in it, and Troupe's
-   *     are to win over these
+   * @param config may have anything from no Troupe settings to a whole {@code application.conf} of
+   *     any release; library defaults in it, as from {@link ConfigFactory#load()}, yield to
+   *     Troupe's
    */
   static Config complete(Config config) {
     Config own = ConfigFactory.empty();

@@ -6,14 +6,17 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 
-/** Reads a file in pieces, and asks for the next while one is used. Two pieces are in memory. */
+/**
+ * Reads a file in chunks, and prefetches the next while one is consumed. Holds two chunks in
+ * memory.
+ */
 final class FileInput extends InputStream {
   private static final int PIECE_BYTES = 1 << 20;
   private static final int FIRST_BYTES = 1 << 16;
 
   private final TroupeFile file;
 
-  /** Where the piece after the next begins. */
+  /** The file offset of the chunk that is being prefetched. */
   private long offset;
 
   private ByteBuffer now = ByteBuffer.allocate(0);
@@ -24,11 +27,11 @@ final class FileInput extends InputStream {
   FileInput(TroupeFile file, long offset) {
     this.file = file;
     this.offset = offset;
-    this.ahead = ByteBuffer.allocate(FIRST_BYTES); // many files are no longer
+    this.ahead = ByteBuffer.allocate(FIRST_BYTES); // enough for many files
     this.reading = file.read(ahead, offset);
   }
 
-  /** Whether there is more. */
+  /** Refills the buffer if needed. Returns false at the end of the file. */
   private boolean fill() throws IOException {
     if (closed) {
       throw new IOException("the stream is closed");

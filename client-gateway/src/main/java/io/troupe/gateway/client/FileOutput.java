@@ -17,9 +17,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a file in pieces. Small writes are joined while a piece is in flight, and follow as soon
- * as none is. Full pieces go at once, up to a window, so that one writer uses all OSDs of a stripe.
- * Thread-safe. After a failure all calls fail.
+ * Writes a file in chunks. Small writes are coalesced while a chunk is in flight, and sent as soon
+ * as none is. Full chunks are sent at once, up to a window, so that one writer uses all OSDs of a
+ * stripe. Thread-safe. After a failure all calls fail.
  */
 final class FileOutput extends OutputStream {
   private static final int PIECE_BYTES = 1 << 20;
@@ -35,10 +35,10 @@ final class FileOutput extends OutputStream {
   private final int window;
   private ByteBuffer next = ByteBuffer.allocate(FIRST_BYTES);
 
-  /** The buffers of completed pieces. */
+  /** The buffers of completed chunks. */
   private final Deque<ByteBuffer> spare = new ArrayDeque<>();
 
-  /** Where in the stream the pieces in flight begin. */
+  /** The stream offsets of the chunks in flight. */
   private final NavigableSet<Long> inFlight = new TreeSet<>();
 
   /** Bytes that callers have written. */
@@ -151,12 +151,12 @@ final class FileOutput extends OutputStream {
     notifyAll();
   }
 
-  /** The length of the beginning of the stream that is in the file. */
+  /** The length of the stream's prefix that has been written to the file. */
   private long doneBytes() {
     return inFlight.isEmpty() ? taken - next.position() : inFlight.first();
   }
 
-  /** All that was written before is in the file. */
+  /** Waits until all earlier writes are in the file. */
   @Override
   public synchronized void flush() throws IOException {
     long all = taken;

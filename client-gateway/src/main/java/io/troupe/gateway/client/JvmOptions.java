@@ -1,6 +1,6 @@
 package io.troupe.gateway.client;
 
-/** What the JVM has to be told before it starts. */
+/** Checks that the JVM was started with the required options. */
 final class JvmOptions {
   private static final String PACKAGE = "jdk.internal.misc";
 

@@ -86,10 +86,10 @@ final class Remote implements AutoCloseable {
   }
 
   /**
-   * Finds a node.
+   * Connects to the cluster through one of the given nodes.
    *
-   * @param addresses of nodes, with commas between them
-   * @param hasSessions false saves the start of an ActorSystem
+   * @param addresses comma-separated node addresses
+   * @param hasSessions false avoids starting an ActorSystem
    * @throws FsException as {@link TroupeClient#connect(String, Config)}
    */
   static Remote connect(
@@ -105,7 +105,7 @@ final class Remote implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Empty where it {@code yields} to another key that has turned up meanwhile. */
+  /** Returns empty if {@code yields} is set and a different key has appeared meanwhile. */
   private static Optional<Remote> connect(
       Entrances entrances,
       Config config,
@@ -118,7 +118,7 @@ final class Remote implements AutoCloseable {
     boolean connected = false;
     try {
       AtomicBoolean hasAsked = new AtomicBoolean();
-      // The node that serves the directory may die with the question; another one follows soon.
+      // The DIR's master may die before it replies; another node soon takes over.
       connected =
           awaitAnswer(
               () ->
@@ -203,9 +203,10 @@ final class Remote implements AutoCloseable {
   }
 
   /**
-   * Why no node answers.
+   * The reason why no node replies.
    *
-   * @param mayBeLoad a node listens and has given no reason, so either side may just be slow
+   * @param mayBeLoad whether a node listens and has given no reason, so that either side may just
+   *     be slow
    */
   record Diagnosis(String message, boolean mayBeLoad) {}
 

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the nodes' stand-ins for the sessions of a remote client alive. A node gives them up when
- * it has not heard from the client for ten seconds, and replaces them later. Without durable
- * sessions it reports that instead. Thread-safe.
+ * Keeps the nodes' proxies for the sessions of a remote client alive. A node expires them after ten
+ * seconds without a heartbeat, and recreates them later. Without durable sessions it reports the
+ * expiry instead. Thread-safe.
  */
 final class RemoteSessions {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteSessions.class);
@@ -29,7 +29,7 @@ final class RemoteSessions {
   private final NodeLinks links;
   private final Map<String, ActorRef<SessionEvent>> sessions = new ConcurrentHashMap<>();
 
-  /** Those that have a successor, or will have one. */
+  /** The sessions that have been or will be replaced. */
   private final Set<String> givenUp = ConcurrentHashMap.newKeySet();
 
   private final AtomicBoolean needsOthers = new AtomicBoolean();
@@ -91,7 +91,10 @@ final class RemoteSessions {
     }
   }
 
-  /** What was open is free for others at once, where nodes hear of it in time. */
+  /**
+   * Waits briefly for the nodes to learn of the ended sessions, so that their open files are
+   * released at once.
+   */
   void close() {
     var unused =
         farewells

@@ -16,16 +16,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Removes a directory with all that is in it: page by page, the files of a page at once, its
- * directories one after the other. Keeps a page of names, and the way down. What has gone by itself
- * is no failure.
+ * Deletes a directory tree page by page: the files of a page concurrently, and its subdirectories
+ * in turn. It holds only a page of names per level of the current path. Entries that disappear
+ * meanwhile are not an error.
  */
 final class TreeRemoval {
   private static final int PAGE_ENTRIES = 128;
 
   private final InodeFileSystem fs;
 
-  /** A directory on the way down, and the names in it that are still to be gone into. */
+  /** A directory on the current path, with its subdirectories that are still to be visited. */
   private record Level(long parent, Name name, long inode, Deque<DirectoryEntry> directories) {}
 
   private final Deque<Level> way = new ArrayDeque<>();
@@ -54,7 +54,7 @@ final class TreeRemoval {
     return outcome;
   }
 
-  /** On the common pool: the depth of the stack must not grow with the tree. */
+  /** Continues on the common pool, so that the call stack does not grow with the tree. */
   private <T> void then(CompletionStage<Result<T>> stage, boolean mayBeGone, Runnable next) {
     stage.whenCompleteAsync(
         (result, failure) -> {
@@ -119,7 +119,7 @@ final class TreeRemoval {
     return a instanceof Result.Failed<Done> || !bad ? a : b;
   }
 
-  /** It is empty. */
+  /** Removes the emptied directory and continues with its parent. */
   private void leave(Level level) {
     way.pop();
     boolean last = way.isEmpty();

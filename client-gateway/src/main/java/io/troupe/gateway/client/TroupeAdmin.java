@@ -61,7 +61,7 @@ public final class TroupeAdmin implements AutoCloseable {
    *
    * @param address {@code host:port} of a node, or {@code host} for port 2551, with commas between
    *     several
-   * @param config overrides the documented settings
+   * @param config overrides the default settings
    */
   public static TroupeAdmin connect(String address, Config config) {
     JvmOptions.check();
@@ -118,7 +118,7 @@ public final class TroupeAdmin implements AutoCloseable {
         freshView()
             .thenCompose(
                 view ->
-                    view.protocol() < Protocol.DURABILITY // nobody would answer
+                    view.protocol() < Protocol.DURABILITY // an older DIR would not reply
                         ? CompletableFuture.completedFuture(
                             Result.failed(
                                 Errno.EAGAIN,

@@ -75,11 +75,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client of a Troupe cluster: makes, lists and opens volumes. Asynchronous and thread-safe;
- * stages fail with an {@link FsException} that names the error and the thing.
+ * A client of a Troupe cluster, which creates, lists and opens volumes. Asynchronous and
+ * thread-safe; stages fail with an {@link FsException} that names the error and the affected
+ * object.
  *
- * <p>It belongs to a node's process, or {@linkplain #connect connects} from outside without
- * becoming a member of the cluster. File content goes straight between this process and the OSDs.
+ * <p>It runs in a node's process, or {@linkplain #connect connects} remotely without joining the
+ * cluster. File data travels directly between this process and the OSDs.
  */
 public final class TroupeClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TroupeClient.class);
@@ -87,7 +88,10 @@ public final class TroupeClient implements AutoCloseable {
   /** How long a close waits for the MRCs to end its sessions. */
   private static final Duration END_LIMIT = Duration.ofSeconds(3);
 
-  /** What a file system was before its client began anew, until that has told what is open. */
+  /**
+   * A file system's previous session, kept until its open files have been reported under the new
+   * one.
+   */
   private record Former(VolumeFileSystem fs, ActorRef<SessionEvent> session) {}
 
   private final ActorSystem<?> system;
@@ -106,7 +110,7 @@ public final class TroupeClient implements AutoCloseable {
   private final HeldCapabilities capabilities;
   private volatile CompletableFuture<?> sessionsEnded = CompletableFuture.completedFuture(true);
 
-  /** With a session each. */
+  /** The open file systems and their sessions. */
   private final Map<VolumeFileSystem, ActorRef<SessionEvent>> open = new ConcurrentHashMap<>();
 
   private final List<Former> formers = new CopyOnWriteArrayList<>();
@@ -187,13 +191,13 @@ public final class TroupeClient implements AutoCloseable {
             by.executionContext());
   }
 
-  /** A client in the process of a node. Closing it leaves the node alone. */
+  /** Creates a client in a node's process. Closing it does not affect the node. */
   public static TroupeClient inProcess(ActorSystem<?> node, Entities entities) {
     return inProcess(node, entities, ConfigFactory.empty());
   }
 
   /**
-   * The same with other settings.
+   * Creates a client in a node's process, with overridden settings.
    *
    * @param gateway keys of the section {@code troupe.gateway}
    */
@@ -214,34 +218,34 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /**
-   * Connects from outside of the cluster, with the documented settings. What the program has in an
-   * {@code application.conf} of its own, or in system properties, overrides them.
+   * Connects to a cluster with the default settings. The program's own {@code application.conf} and
+   * system properties override them.
    *
    * @param address {@code host:port} of a node, or {@code host} for port 2551, with commas between
    *     several
    * @throws FsException EIO if no node admits this client within 10 s, or within {@code
    *     troupe.gateway.metadata-timeout} while a node listens but does not answer; EACCES if its
    *     key cannot be read or has expired
-   * @throws IllegalStateException where the JVM lacks an option, which the message names
+   * @throws IllegalStateException if the JVM lacks an option, which the message names
    */
   public static TroupeClient connect(String address) {
     return connect(address, Defaults.load());
   }
 
   /**
-   * Connects from outside of the cluster. The address is where it begins: when that node goes, the
-   * client uses others that it has heard of. While none answers, requests fail with EIO; when one
-   * is back, they work again, and what is open stays open. Locks that other clients want are lost
-   * after {@code troupe.mrc.lock-grace}, and their files then give EIO.
+   * Connects to a cluster. The address is only a seed: if that node fails, the client uses others
+   * that it has discovered. While no node is reachable, requests fail with EIO. They succeed again
+   * once one returns, and open files stay open. Locks that other clients request are lost after
+   * {@code troupe.mrc.lock-grace}, and their files then give EIO.
    *
    * @param address {@code host:port} of a node, or {@code host} for port 2551, with commas between
    *     several
-   * @param config overrides the documented settings
+   * @param config overrides the default settings
    * @throws FsException EIO if no node admits this client within 10 s, or within {@code
    *     troupe.gateway.metadata-timeout} while a node listens but does not answer; EACCES if its
    *     key cannot be read or has expired
-   * @throws IllegalArgumentException where a setting is out of its range
-   * @throws IllegalStateException where the JVM lacks an option, which the message names
+   * @throws IllegalArgumentException if a setting is out of range
+   * @throws IllegalStateException if the JVM lacks an option, which the message names
    */
   public static TroupeClient connect(String address, Config config) {
     JvmOptions.check();
@@ -294,8 +298,8 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /**
-   * A node without durable sessions has given this client's sessions up: what is open is open for
-   * new sessions. The old ones go when all MRCs know that.
+   * Moves the open files to new sessions, after a node without durable sessions has expired the old
+   * ones. Those are stopped once all MRCs know of the move.
    */
   private synchronized void renewed() {
     open.replaceAll(
@@ -320,8 +324,8 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /**
-   * Moves to the common pool: the stage completes on a thread of an actor or of a stream, and an
-   * application may wait in what it does next.
+   * Unwraps the result on the common pool. The stage completes on an actor or stream thread, which
+   * an application's callback must not block.
    */
   static <T> CompletionStage<T> unwrap(CompletionStage<Result<T>> stage) {
     return stage.thenApplyAsync(Result::orThrow);
@@ -332,13 +336,13 @@ public final class TroupeClient implements AutoCloseable {
     return admin;
   }
 
-  /** Makes a volume; EEXIST where there is one of that name. */
+  /** Creates a volume. Fails with EEXIST if the name is taken. */
   public CompletionStage<VolumeRecord> createVolume(String name, StripingPolicy striping) {
     return createVolume(name, new VolumePolicy(striping, 0755, 0, 0));
   }
 
   /**
-   * Makes a volume with a root directory of the policy's owner and mode. Replica counts that the
+   * Creates a volume whose root directory has the policy's owner and mode. Replica counts that the
    * policy does not set come from {@code troupe.volume}: by default 3 in a cluster with three or
    * more hosts, and otherwise 1.
    */
@@ -347,10 +351,10 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /**
-   * Makes a volume with one partition.
+   * Creates a volume with one partition.
    *
-   * @param metadataReplicas on how many MRCs its metadata are kept; it goes on while a majority of
-   *     them is there. EINVAL where there are not so many
+   * @param metadataReplicas the number of MRCs that store its metadata, of which a majority must be
+   *     available; EINVAL if the cluster has fewer
    */
   public CompletionStage<VolumeRecord> createVolume(
       String name, VolumePolicy policy, int metadataReplicas) {
@@ -358,10 +362,11 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /**
-   * Makes a volume.
+   * Creates a volume.
    *
-   * @param metadataReplicas on how many MRCs each part of its metadata is kept
-   * @param partitions over how many its directories are spread, 1..64; each may have another master
+   * @param metadataReplicas the number of MRCs that store each partition
+   * @param partitions the number of partitions, 1 to 64, over which its directories are spread;
+   *     each can have a different master
    */
   public CompletionStage<VolumeRecord> createVolume(
       String name, VolumePolicy policy, int metadataReplicas, int partitions) {
@@ -369,30 +374,30 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /**
-   * Changes when a volume's metadata, and the content of its closed files, are on the disk. Done
-   * when that is noted; mounts and clients go by it within some seconds. ENOENT where there is no
-   * such volume, EAGAIN while a node runs an earlier version.
+   * Changes when a volume's metadata and the data of its closed files are synced to disk. Completes
+   * when the setting is recorded; mounts and clients apply it within some seconds. Fails with
+   * ENOENT if the volume does not exist, and with EAGAIN while a node runs an older release.
    */
   public CompletionStage<Done> changeDurability(String volume, MetadataDurability durability) {
     return admin.changeDurability(volume, durability);
   }
 
   /**
-   * Has a volume keep an audit log from some seconds on, or no more; what it has stays. Otherwise
-   * as {@link #changeDurability}.
+   * Enables or disables a volume's audit log, effective within some seconds. Existing entries are
+   * kept. Completes and fails like {@link #changeDurability}.
    */
   public CompletionStage<Done> changeAudit(String volume, boolean isOn) {
     return admin.changeAudit(volume, isOn);
   }
 
-  /** Removes a volume with everything in it; ENOENT where there is none. */
+  /** Removes a volume with everything in it. Fails with ENOENT if it does not exist. */
   public CompletionStage<Done> removeVolume(String name) {
     return admin.removeVolume(name);
   }
 
   /**
-   * Removes a volume that is empty; ENOTEMPTY where it is not. Whoever has it mounted makes nothing
-   * in it from the moment at which that was seen.
+   * Removes a volume if it is empty, and otherwise fails with ENOTEMPTY. Once it has been found
+   * empty, no mount can create anything in it.
    */
   public CompletionStage<Done> removeEmptyVolume(String name) {
     CompletionStage<Result<Done>> retired =
@@ -414,12 +419,12 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /**
-   * Changes who keeps a partition of a volume, or who of them is its master. Done when that is
-   * noted; then it is carried out, whatever fails meanwhile, and {@link #partitions} tells how far
-   * it is. ENOENT where there is no such partition, EINVAL where the nodes cannot be, EAGAIN where
-   * they cannot be now.
+   * Changes the members or the master of a partition. Completes when the change is recorded. It
+   * then proceeds despite failures, and {@link #partitions} shows its progress. Fails with ENOENT
+   * if the partition does not exist, EINVAL if the nodes are unsuitable, and EAGAIN if they are
+   * only temporarily so.
    *
-   * @param partition number of the partition; 0 holds the root directory
+   * @param partition the partition number; 0 holds the root directory
    */
   public CompletionStage<Done> changePartition(
       String volume, int partition, PartitionChange change) {
@@ -427,42 +432,43 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /**
-   * How far the members of the partitions are that have a replicated log, as their masters said
-   * lately; one without a master is not among them.
+   * Returns the members' progress for each replicated partition, as its master recently reported
+   * it. Partitions without a master are omitted.
    */
   public CompletionStage<List<PartitionStatus>> partitions() {
     return admin.partitions();
   }
 
   /**
-   * Changes which nodes keep the directory, or who of them serves it. Done when that is noted, as
-   * {@link #changePartition}; {@link #keepers} tells how far it is. EINVAL where the nodes cannot
-   * be, or where one node keeps the directory without a log; EAGAIN where they cannot be now.
+   * Changes the members ("keepers") or the master of the DIR. Completes when the change is
+   * recorded, like {@link #changePartition}; {@link #keepers} shows its progress. Fails with EINVAL
+   * if the nodes are unsuitable or the DIR is a single node without a replicated log, and with
+   * EAGAIN if they are only temporarily unsuitable.
    */
   public CompletionStage<Done> changeKeepers(PartitionChange change) {
     return admin.changeKeepers(change);
   }
 
   /**
-   * Says that a node is lost for good: nobody waits any more for its part of deletions. ENOENT
-   * where there is no such node, EBUSY where it is online.
+   * Decommissions a permanently lost node, so that deletions no longer wait for it. Fails with
+   * ENOENT if the node is unknown, and with EBUSY if it is online.
    */
   public CompletionStage<Done> giveUpNode(NodeId node) {
     return admin.giveUpNode(node);
   }
 
   /**
-   * Has an OSD hold nothing any more, or lets it hold something again. Done when that is noted:
-   * {@link #status} and {@link #partitions} tell how far it is. Files with one copy stay where they
-   * are. ENOENT where there is no such OSD, EAGAIN while a node runs an earlier version.
+   * Starts or stops draining an OSD. Completes when the change is recorded; {@link #status} and
+   * {@link #partitions} show its progress. Files with one replica are not moved. Fails with ENOENT
+   * if the OSD is unknown, and with EAGAIN while a node runs an older release.
    *
-   * @param drains whether it is to hold nothing
+   * @param drains true to move data off the OSD, false to let it store data again
    */
   public CompletionStage<Done> drainOsd(NodeId node, boolean drains) {
     return admin.drainOsd(node, drains);
   }
 
-  /** Which nodes keep the directory, and how far each of them is. */
+  /** Returns the members ("keepers") of the DIR and their replication progress. */
   public CompletionStage<KeepersStatus> keepers() {
     return admin.keepers();
   }
@@ -476,22 +482,22 @@ public final class TroupeClient implements AutoCloseable {
     return admin.status();
   }
 
-  /** Opens a volume by name, to be closed again; ENOENT where there is none. */
+  /** Opens a volume, which the caller must close. Fails with ENOENT if it does not exist. */
   public CompletionStage<TroupeVolume> openVolume(String name) {
     return openVolume(name, Consistency.STRICT);
   }
 
-  /** The same, and says how new what is read has to be. */
+  /** Opens a volume with the given read consistency. */
   public CompletionStage<TroupeVolume> openVolume(String name, Consistency consistency) {
     return openFileSystem(name, consistency).thenApply(fs -> new TroupeVolume(name, fs));
   }
 
-  /** The same as a file system of inodes, as the FUSE bridge serves it. */
+  /** Opens a volume as an inode-based file system, as the FUSE bridge uses it. */
   public CompletionStage<VolumeFileSystem> openFileSystem(String name) {
     return openFileSystem(name, Consistency.STRICT);
   }
 
-  /** The same, and says how new what is read has to be. */
+  /** Opens a volume as an inode-based file system with the given read consistency. */
   public CompletionStage<VolumeFileSystem> openFileSystem(String name, Consistency consistency) {
     return admin
         .freshView()
@@ -516,7 +522,10 @@ public final class TroupeClient implements AutoCloseable {
             .orElse("");
   }
 
-  /** For {@link VolumeFileSystem#keepBacklogsIn}: files in a local directory. */
+  /**
+   * Returns a store for metadata write-back queues in a local directory, for {@link
+   * VolumeFileSystem#keepBacklogsIn}.
+   */
   public BacklogShelf shelf(VolumeId volume, Path directory) {
     return new BacklogDirectory(
         directory,
@@ -524,7 +533,10 @@ public final class TroupeClient implements AutoCloseable {
         outside.map(o -> o.links().serializer()).orElseGet(() -> KryoSerializer.of(system)));
   }
 
-  /** For {@link VolumeFileSystem#keepWritesIn}: files in a local directory. */
+  /**
+   * Returns a store for write journals in a local directory, for {@link
+   * VolumeFileSystem#keepWritesIn}.
+   */
   public JournalStore journals(VolumeId volume, Path directory) {
     return new JournalDirectory(directory, BacklogDirectory.idFor(volume, cluster.grant()));
   }
@@ -563,7 +575,7 @@ public final class TroupeClient implements AutoCloseable {
         .tell(PoisonPill.getInstance(), org.apache.pekko.actor.ActorRef.noSender());
   }
 
-  /** Gives everything back; what was written and not flushed may be lost. */
+  /** Releases all resources. Unflushed writes may be lost. */
   @Override
   public void close() {
     reporter.cancel();

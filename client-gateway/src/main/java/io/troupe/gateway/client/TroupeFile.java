@@ -18,11 +18,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * An open file. Reads and writes at offsets, in any order, by any number of threads; buffers belong
- * to a call until its stage completes. They may be of the heap or native. A read into memory of
- * {@code Arena.ofConfined()}, which only its own thread may use, is done when the call returns: for
- * several at a time take {@code Arena.ofShared()}. Memory of an arena that was closed is refused
- * with {@link IllegalArgumentException}; one that is closed while a read goes on makes that fail.
+ * An open file, for positional reads and writes in any order and from any number of threads.
+ * Buffers may be heap or native memory, and belong to a call until its stage completes.
+ *
+ * <p>A read into memory of {@code Arena.ofConfined()} blocks until it is complete; use {@code
+ * Arena.ofShared()} for concurrent reads. Memory of a closed arena is rejected with {@link
+ * IllegalArgumentException}, and closing the arena during a read fails that read.
  */
 public final class TroupeFile implements AutoCloseable {
   private static final long CLOSE_SECONDS = 30;
@@ -40,10 +41,10 @@ public final class TroupeFile implements AutoCloseable {
   }
 
   /**
-   * A file that was opened in a file system of inodes, see {@link TroupeClient#openFileSystem}.
-   * Closing this gives the handle back.
+   * Wraps a handle of an inode-based file system; see {@link TroupeClient#openFileSystem}. Closing
+   * the file releases the handle.
    *
-   * @param path names it in failures
+   * @param path the name to use in error messages
    */
   public static TroupeFile of(String path, InodeFileSystem fs, OpenedFile opened) {
     return new TroupeFile(path, fs, opened);
@@ -58,10 +59,9 @@ public final class TroupeFile implements AutoCloseable {
   }
 
   /**
-   * Reads into what remains of the buffer.
+   * Reads into the buffer's remaining space, and advances its position.
    *
-   * @return number of bytes, less than asked for only at the end of the file; the buffer's position
-   *     moves by it
+   * @return the number of bytes read, which is short only at the end of the file
    */
   public CompletionStage<Integer> read(ByteBuffer destination, long offset) {
     return read(MemorySegment.ofBuffer(destination), offset)
@@ -79,7 +79,8 @@ public final class TroupeFile implements AutoCloseable {
   }
 
   /**
-   * Writes what remains of the buffer, whose position moves to its limit. Durable after a flush.
+   * Writes the buffer's remaining bytes, and advances its position to the limit. Durable after a
+   * flush.
    */
   public CompletionStage<Integer> write(ByteBuffer source, long offset) {
     return write(MemorySegment.ofBuffer(source), offset)
@@ -97,11 +98,10 @@ public final class TroupeFile implements AutoCloseable {
   }
 
   /**
-   * Writes what remains of the buffer behind the end of the file, whose position moves to its
-   * limit. Nobody else who appends to the file gets the same place, on whatever machine. Durable
-   * after a flush.
+   * Appends the buffer's remaining bytes, and advances its position to the limit. Concurrent
+   * appends never overlap, even across machines. Durable after a flush.
    *
-   * @return the offset at which it was written
+   * @return the offset at which the data was written
    */
   public CompletionStage<Long> append(ByteBuffer source) {
     return append(MemorySegment.ofBuffer(source))
@@ -112,7 +112,7 @@ public final class TroupeFile implements AutoCloseable {
             });
   }
 
-  /** Writes the whole segment behind the end of the file, in the same way. */
+  /** Appends the whole segment, like {@link #append(ByteBuffer)}. */
   public CompletionStage<Long> append(MemorySegment source) {
     return fs.append(handle, CallerMemory.toWriteFrom(source), false).thenApplyAsync(this::value);
   }
@@ -122,34 +122,34 @@ public final class TroupeFile implements AutoCloseable {
     return fs.fsync(handle).thenApplyAsync(this::value);
   }
 
-  /** What is known of the file now, with all that this client has written. */
+  /** Returns the current attributes, including all writes of this client. */
   public CompletionStage<Attributes> stat() {
     return fs.getAttributes(inode).thenApplyAsync(this::value);
   }
 
-  /** How long the file is now, with all that this client has written. */
+  /** Returns the current size, including all writes of this client. */
   public CompletionStage<Long> size() {
     return stat().thenApply(Attributes::sizeBytes);
   }
 
-  /** Cuts the file, or has it grow by a hole. */
+  /** Truncates the file, or extends it with a hole. */
   public CompletionStage<Attributes> truncate(long sizeBytes) {
     return fs.truncate(inode, sizeBytes).thenApplyAsync(this::value);
   }
 
   /**
-   * Reads from an offset to the end, ahead of who asks for it. The stream is for one thread;
-   * closing it leaves the file open.
+   * Returns a stream that reads from an offset to the end, with read-ahead. It is not thread-safe,
+   * and closing it leaves the file open.
    */
   public InputStream inputStream(long offset) {
     return new FileInput(this, offset);
   }
 
   /**
-   * Writes from an offset on. Each piece is on its way when the call returns; a failure is told by
-   * the next call. Up to 8 MiB are in flight at a time, so after a failure or a crash the end of
-   * the file may have holes. All that was written is in the file after {@link OutputStream#flush}
-   * or close, and durable after {@link #flush} of this file, which closing the stream leaves open.
+   * Returns a stream that writes asynchronously from an offset on; a later call reports any
+   * failure. Up to 8 MiB are in flight, so after a failure or crash the end of the file may have
+   * holes. The data is in the file after {@link OutputStream#flush} or close, and durable after
+   * this file's {@link #flush}. Closing the stream leaves the file open.
    */
   public OutputStream outputStream(long offset) {
     AtomicLong next = new AtomicLong(offset);
@@ -158,14 +158,14 @@ public final class TroupeFile implements AutoCloseable {
         piece -> write(piece, next.getAndAdd(piece.remaining())).thenApply(n -> Done.DONE));
   }
 
-  /** The same behind the end of the file, as {@link #append(ByteBuffer)} does. */
+  /** Like {@link #outputStream}, but writes with {@link #append(ByteBuffer)}. */
   public OutputStream appendingStream() {
     return new FileOutput(FileOutput.SERIAL, piece -> append(piece).thenApply(offset -> Done.DONE));
   }
 
   /**
-   * Closes, and waits until the OSDs have what was written: on their disks in a volume that always
-   * waits for these, else within a second. Throws {@link FsException} if something is lost.
+   * Closes the file, and waits until the OSDs have its data. With durability "always" the data is
+   * then on disk, and otherwise within a second. Throws {@link FsException} if a write was lost.
    */
   @Override
   public void close() {

@@ -34,9 +34,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A volume by paths. Paths begin at the volume's root, with or without a slash; "." and ".." are
- * understood, symlinks are not followed. Failed stages carry an {@link FsException} that names the
- * path.
+ * Path-based access to a volume. Paths start at the volume's root, with or without a leading slash.
+ * "." and ".." are resolved, but symlinks are not followed. Stages fail with an {@link FsException}
+ * that names the path.
  */
 public final class TroupeVolume implements AutoCloseable {
   private static final int PAGE_ENTRIES = 512;
@@ -63,38 +63,37 @@ public final class TroupeVolume implements AutoCloseable {
     return fs.volume();
   }
 
-  /** The same volume, where what is made belongs to this user and group. */
+  /** Returns a view of this volume whose new files belong to the given user and group. */
   public TroupeVolume as(int uid, int gid) {
     return new TroupeVolume(name, fs, new Caller(uid, gid));
   }
 
   /**
-   * Gives the volume back, under all users that it was asked {@link #as}: it opens nothing more.
-   * Files that are still open are flushed and closed behind the caller's back; who wants to know
-   * whether that went well closes them first. Returns at once.
+   * Closes the volume, including all views from {@link #as}, and returns at once. Files that are
+   * still open are flushed and closed in the background; close them first to see any errors.
    */
   @Override
   public void close() {
     fs.close();
   }
 
-  /** All that was done so far is on stable storage when the stage completes. */
+  /** Completes when all earlier changes are on stable storage. */
   public CompletionStage<Done> sync() {
     return named("sync", fs.sync());
   }
 
   /**
-   * Watches all below a directory, from when the stage completes. That lists it first, and keeps
-   * its names in memory: E2BIG beyond a million.
+   * Watches a directory tree, from the time that the stage completes. The watch first lists the
+   * tree and keeps its names in memory. Fails with E2BIG beyond a million names.
    */
   public CompletionStage<TroupeWatch> watch(String path) {
     return watch(path, Optional.empty());
   }
 
   /**
-   * The same from where an earlier watch was.
+   * Resumes watching a directory tree.
    *
-   * @param cursor EINVAL where it is none of this volume
+   * @param cursor the position of an earlier watch; EINVAL if it is not a cursor of this volume
    */
   public CompletionStage<TroupeWatch> watch(String path, String cursor) {
     return watch(path, Optional.of(cursor));
@@ -110,7 +109,7 @@ public final class TroupeVolume implements AutoCloseable {
                         new FsException(Errno.ENOTDIR, path + ": only directories are watched")));
   }
 
-  /** A directory, and a name in it that may or may not be there. */
+  /** A directory, and a name in it that need not exist. */
   private record Place(long directory, Name name) {}
 
   private static List<String> parts(String path) {
@@ -154,7 +153,7 @@ public final class TroupeVolume implements AutoCloseable {
             switch (result) {
               case Result.Ok<T>(T value) -> value;
               case Result.Failed<T>(Errno errno, String detail) ->
-                  // What a part of the path led to went while the rest was looked up.
+                  // ESTALE means that a path component was removed during the resolution.
                   throw new FsException(
                       errno == Errno.ESTALE ? Errno.ENOENT : errno,
                       detail.isEmpty() ? path : path + ": " + detail);
@@ -183,7 +182,7 @@ public final class TroupeVolume implements AutoCloseable {
     return in(path, p -> fs.makeDirectory(p.directory(), p.name(), 0755, caller));
   }
 
-  /** Makes the directory with all that are missing above it; succeeds where it is there. */
+  /** Creates the directory and any missing parents. Succeeds if it already exists. */
   public CompletionStage<Done> makeDirectories(String path) {
     CompletionStage<Done> made = CompletableFuture.completedFuture(Done.DONE);
     String so = "";
@@ -216,13 +215,13 @@ public final class TroupeVolume implements AutoCloseable {
     return at(path, fs::readLink).thenApply(bytes -> Name.of(bytes).toString());
   }
 
-  /** Another name for what is at {@code existing}. */
+  /** Creates a hard link to {@code existing}. */
   public CompletionStage<Attributes> link(String existing, String path) {
     return inodeOf(existing)
         .thenCompose(inode -> in(path, p -> fs.link(inode, p.directory(), p.name())));
   }
 
-  /** Renames, replacing a file or an empty directory that is there. */
+  /** Renames, replacing an existing file or empty directory. */
   public CompletionStage<Done> rename(String from, String to) {
     return placeOf(from)
         .thenCompose(
@@ -242,7 +241,7 @@ public final class TroupeVolume implements AutoCloseable {
                                             RenameMode.REPLACE)))));
   }
 
-  /** Removes a name of a file, or an empty directory. */
+  /** Unlinks a file, or removes an empty directory. */
   public CompletionStage<Done> delete(String path) {
     return in(
         path,
@@ -256,28 +255,28 @@ public final class TroupeVolume implements AutoCloseable {
   }
 
   /**
-   * Removes what is there, a directory with all that is in it; ENOENT where there is nothing.
-   * Directories of any size need little memory. What others make in there meanwhile goes, too, or
-   * has it fail with ENOTEMPTY; then, and after any other failure, a part is gone.
+   * Deletes a file or a directory tree, with little memory for directories of any size. Fails with
+   * ENOENT if the path does not exist. Entries created concurrently are deleted too, or cause
+   * ENOTEMPTY. After a failure the tree may be partly deleted.
    */
   public CompletionStage<Done> deleteTree(String path) {
     return in(path, place -> new TreeRemoval(fs).remove(place.directory(), place.name()));
   }
 
   /**
-   * Reads a file's content from the disks of all OSDs that have it, as far as it was synced, and
-   * mends what is damaged in some copies. Takes as long as that takes; a directory has none.
+   * Scrubs a file: reads its synced data from the disks of all its OSDs, and repairs damaged
+   * replicas. The call has no overall time limit. A directory has no data to scrub.
    */
   public CompletionStage<CheckedContent> check(String path) {
     return at(path, fs::check);
   }
 
   /**
-   * Has the content of a file kept on so many OSDs, 1 to 7, while it is in use. Done when all of it
-   * is. Who does not wait for that loses nothing: what was begun goes on, and who asks again hears
-   * how far it is.
+   * Changes a file's replica count, 1 to 7, while the file stays usable. Completes when all its
+   * data has that many replicas. The change continues if the caller stops waiting, and repeating
+   * the call reports its progress.
    *
-   * @param progress is told now and then, by some thread
+   * @param progress called periodically, on any thread
    */
   public CompletionStage<Done> setReplicas(
       String path, int copies, Consumer<ReplicasStatus> progress) {
@@ -286,8 +285,8 @@ public final class TroupeVolume implements AutoCloseable {
   }
 
   /**
-   * Has each file kept on so many OSDs, 1 to 7, that is made in a directory from now on, or in
-   * directories that are made there. What is there stays as it is.
+   * Sets the replica count, 1 to 7, for future files in a directory and in its future
+   * subdirectories. Existing files are unchanged.
    */
   public CompletionStage<Done> setNewFileReplicas(String directory, int copies) {
     return named(directory, fs.prepareReplicas(copies))
@@ -295,17 +294,17 @@ public final class TroupeVolume implements AutoCloseable {
         .thenApply(changed -> Done.DONE);
   }
 
-  /** How much space there is, and how many files. */
+  /** Returns the volume's space and file counts. */
   public CompletionStage<VolumeStatistics> statistics() {
     return named("statistics", fs.statistics());
   }
 
-  /** The same within the quotas of the directories around a path. */
+  /** Returns the space and file counts, limited by the directory quotas that apply to a path. */
   public CompletionStage<VolumeStatistics> statistics(String path) {
     return at(path, fs::statistics);
   }
 
-  /** Sets and lists its quotas. */
+  /** Returns the interface for setting and listing the volume's quotas. */
   public VolumeQuotas quotas() {
     return fs.quotas();
   }
@@ -334,19 +333,19 @@ public final class TroupeVolume implements AutoCloseable {
     return at(path, fs::listXattrs).thenApply(names -> names.stream().map(Name::toString).toList());
   }
 
-  /** Creates a file, or opens the one that is there, as {@code O_CREAT} does. */
+  /** Creates a file or opens the existing one, like {@code O_CREAT}. */
   public CompletionStage<TroupeFile> create(String path) {
     return in(path, p -> fs.create(p.directory(), p.name(), 0644, caller, false, false))
         .thenApply(o -> file(path, o));
   }
 
-  /** Creates a file; EEXIST where there is anything of that name. */
+  /** Creates a file. Fails with EEXIST if the name exists. */
   public CompletionStage<TroupeFile> createNew(String path) {
     return in(path, p -> fs.create(p.directory(), p.name(), 0644, caller, true, false))
         .thenApply(o -> file(path, o));
   }
 
-  /** Opens a file that is there. */
+  /** Opens an existing file. */
   public CompletionStage<TroupeFile> open(String path) {
     return at(
             path,

@@ -11,12 +11,11 @@ import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /**
- * What anybody changes below a directory: each change once, when it is on the disk, those of one
- * partition in their order. Thread-safe.
+ * A stream of all clients' changes below a directory. Each change is delivered once, when it is on
+ * disk, and in order within its partition. Thread-safe.
  *
- * <p>Each change has a cursor. Who stores that of the last one that it has dealt with goes on
- * behind it after a restart, of its own or of the cluster, within a week and 250,000 changes of a
- * partition.
+ * <p>Each change has a cursor. An application that stores the last processed cursor can resume
+ * after its own or the cluster's restart, within a week and 250,000 changes per partition.
  */
 public final class TroupeWatch implements AutoCloseable {
   private final ExecutorService thread;
@@ -42,15 +41,15 @@ public final class TroupeWatch implements AutoCloseable {
             });
   }
 
-  /** Behind all that {@link #next} has told, or passed over. */
+  /** Returns the position after all changes that {@link #next} has returned or skipped. */
   public String cursor() {
     return cursor;
   }
 
   /**
-   * The next changes, as soon as there are any; none when it is closed. After a failure, EIO where
-   * no MRC answers or ENOENT where the directory is gone, it is closed: another one goes on from
-   * the {@link #cursor}.
+   * Returns the next changes as soon as there are any, or an empty list once the watch is closed.
+   * Fails with EIO if no MRC replies, and with ENOENT if the directory is gone. A failure closes
+   * the watch; a new one can resume from the {@link #cursor}.
    */
   public CompletionStage<List<FileChange>> next() {
     return nextExact()

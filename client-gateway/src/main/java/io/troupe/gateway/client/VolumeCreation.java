@@ -27,7 +27,7 @@ final class VolumeCreation {
   /** With the last attempt, still below the minute for which subcommands wait. */
   private static final Duration LIMIT = Duration.ofSeconds(45);
 
-  /** Pauses after EAGAIN: enough for a new DIR master to be elected and to hear from all nodes. */
+  /** Retries after EAGAIN: enough for a new DIR master to be elected and to hear from all nodes. */
   private static final int MAX_REFUSALS = 40;
 
   /** Sends the request. */
@@ -42,7 +42,7 @@ final class VolumeCreation {
   private final long deadline;
   private final AtomicInteger refusals = new AtomicInteger();
 
-  /** False once a DIR was asked that would answer a repetition with EEXIST. */
+  /** False once the request has gone to an older DIR, which would answer a retry with EEXIST. */
   private volatile boolean isRepeatable = true;
 
   /** Whether a request has remained unanswered. */

@@ -1,7 +1,4 @@
-/**
- * The Java client: what an application imports. Start with {@link
- * io.troupe.gateway.client.TroupeClient}.
- */
+/** The public Java client API. Start with {@link io.troupe.gateway.client.TroupeClient}. */
 @NullMarked
 package io.troupe.gateway.client;
 

@@ -11,12 +11,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one client appends to one file, each write behind the one before. To the OSD it is a writer
- * with a name of its own, whose appends have numbers: an attempt whose answer was lost is known
- * there, and what has failed is written over by the next one. Thread-safe.
+ * Serializes one client's appends to one file. Each append carries a writer id and a sequence
+ * number, so that the OSD recognizes a retry after a lost reply, and the next append overwrites a
+ * failed one. Thread-safe.
  */
 final class Appender {
-  /** More are refused. The callers hold their memory. */
+  /** Further appends are refused. The callers own the buffers of queued appends. */
   static final int MAX_WAITING = 4096;
 
   private record Append(
@@ -28,7 +28,7 @@ final class Appender {
   private boolean underWay;
   private boolean looping;
 
-  /** The append whose turn it is was begun by another process, under that name. */
+  /** Adopts the writer id and number under which a previous process began the current append. */
   synchronized void goOnAs(long earlier, int itsNumber) {
     writer = earlier;
     number = itsNumber;
@@ -38,17 +38,19 @@ final class Appender {
     return writer;
   }
 
-  /** Of the append whose turn it is. */
+  /** Returns the sequence number of the current append. */
   synchronized int number() {
     return number;
   }
 
-  /** What was written of it, if anything, is to be written anew elsewhere. */
+  /**
+   * Gives the current append a new number, so that all of it is written again at another offset.
+   */
   synchronized void renumber() {
     number++;
   }
 
-  /** Runs it when all before it are done. */
+  /** Runs the append after all earlier ones have completed. */
   CompletionStage<Result<Long>> inTurn(Supplier<CompletionStage<Result<Long>>> append) {
     Append mine = new Append(append, new CompletableFuture<>());
     synchronized (this) {
@@ -62,7 +64,9 @@ final class Appender {
     return mine.done();
   }
 
-  /** In a loop: answers that come at once would else nest as deep as the queue is long. */
+  /**
+   * Uses a loop, because immediate replies would otherwise recurse as deep as the queue is long.
+   */
   private void proceed() {
     synchronized (this) {
       if (looping) {

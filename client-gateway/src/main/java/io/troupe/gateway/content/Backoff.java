@@ -66,7 +66,7 @@ final class Backoff {
     return true;
   }
 
-  /** Nothing is left to be retried. */
+  /** Resets the backoff once no write is left to retry. */
   void reset() {
     pauseNanos = 0;
   }

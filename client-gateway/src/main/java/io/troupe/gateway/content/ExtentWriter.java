@@ -19,7 +19,7 @@ import java.util.Optional;
  * their journal records current, and charges them to the windows of their OSDs. Not thread-safe.
  */
 final class ExtentWriter {
-  /** An extent of a sequential writer has room for so many times the previous one. */
+  /** An extent of a sequential writer has this many times the size of the previous one. */
   private static final int GROWTH = 4;
 
   /** A request costs an OSD about as much as this many bytes. */
@@ -29,7 +29,7 @@ final class ExtentWriter {
   private final OpenInode open;
   private final WriteBuffer buffer;
 
-  // Of the buffered writes:
+  // State of the buffered writes.
   private int truncateEpoch;
   private FileTime lastWriteTime = FileTime.EPOCH;
   private long latestSizeBytes;
@@ -52,9 +52,10 @@ final class ExtentWriter {
   }
 
   /**
-   * Puts a write into the journal; false, with nothing changed, if it has to be synchronous.
+   * Puts a write into the journal; returns false, with nothing changed, if it has to be
+   * synchronous.
    *
-   * @param term read before the file was found to be exclusive
+   * @param term the number of the delegation lease, read before the file was found to be exclusive
    */
   boolean add(
       long term,
@@ -102,7 +103,10 @@ final class ExtentWriter {
         && tail.lengthBytes + range.length() <= tail.copy.entry().capacityBytes();
   }
 
-  /** Fewer copies than ranges if the journal is full. The last has room for writes that follow. */
+  /**
+   * Returns fewer copies than ranges if the journal is full. The last has spare capacity for later
+   * writes.
+   */
   private List<KeptMemory.Copy> allocate(
       WriteJournal journal, StripingPolicy striping, long offset, List<ObjectRange> ranges) {
     int wanted =
@@ -199,7 +203,7 @@ final class ExtentWriter {
     extent.window.add(cost(extent));
   }
 
-  /** Frees the room of an extent in its window. */
+  /** Frees the extent's share of its window. */
   void release(Extent extent) {
     extent.window.add(-cost(extent));
   }

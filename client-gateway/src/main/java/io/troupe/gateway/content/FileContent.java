@@ -31,15 +31,15 @@ import org.jspecify.annotations.Nullable;
 /** Reads and writes open files. */
 public record FileContent(
     Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewrites rewrites, Vouching vouching) {
-  /** Of a volume without quotas. */
+  /** Creates an instance for a volume without quotas. */
   public FileContent(Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewrites rewrites) {
     this(mrc, io, retry, clock, rewrites, new Vouching(() -> false, mrc, retry.timer()));
   }
 
-  /** Who reads what is there, or appends, goes on without an MRC then. */
+  /** After this time, an append or a read of existing data proceeds without the MRC's reply. */
   private static final Duration LOOK_WITHIN = Duration.ofSeconds(1);
 
-  /** The MRC has just described it. */
+  /** Records that the MRC has just described the file. */
   public void opened(OpenInode open) {
     open.lastLook().seen(now());
   }
@@ -48,7 +48,9 @@ public record FileContent(
     return retry.timer().nanos();
   }
 
-  /** Attributes of an open file tell how far it reaches, too, unless they may be old. */
+  /**
+   * Fetches the attributes of an open file. This counts as a size check, unless they may be stale.
+   */
   public CompletionStage<Result<Attributes>> attributes(
       OpenInode open, Supplier<CompletionStage<Result<Attributes>>> ask) {
     long asked = now();
@@ -63,10 +65,10 @@ public record FileContent(
   }
 
   /**
-   * How far a file reaches is known from a second ago at most then. Where no MRC answers, what is
-   * there can be read all the same; that there is no more only an MRC can tell.
+   * Ensures that the known file size is at most a second old. If no MRC replies, existing data can
+   * still be read, but only an MRC can confirm end-of-file.
    *
-   * @param offset that matters
+   * @param offset the offset that the caller is about to access
    */
   public CompletionStage<Result<Done>> look(OpenInode open, long offset) {
     if (!open.lastLook().isOld(now())) {
@@ -81,7 +83,7 @@ public record FileContent(
     return open.lastLook().ask(now(), () -> learn(open, 0));
   }
 
-  /** Where nobody tells how far the file reaches by now it goes on with what is known. */
+  /** Refreshes the size, and continues with the known size if the MRC does not reply in time. */
   private CompletionStage<Result<Done>> lookSoon(OpenInode open) {
     LastLook.Question question = lookNow(open);
     CompletableFuture<Result<Done>> over = new CompletableFuture<>();
@@ -96,7 +98,7 @@ public record FileContent(
     return over;
   }
 
-  /** Less than is asked for only at the end of the file, as it was a second ago or later. */
+  /** Reads from the file. The read is short only at end-of-file, as of at most a second ago. */
   public CompletionStage<Result<Integer>> read(
       OpenInode open, long offset, MemorySegment destination) {
     if (open.content().sizeBytes() - offset >= destination.byteSize()) {
@@ -138,7 +140,7 @@ public record FileContent(
                             : readAgain(open, offset, destination, answers, result));
   }
 
-  /** An OSD did not have all that this client has written. */
+  /** Handles a read from an OSD that lacked some of this client's writes. */
   private CompletionStage<Result<Integer>> readAgain(
       OpenInode open,
       long offset,
@@ -156,7 +158,7 @@ public record FileContent(
                     : CompletableFuture.completedFuture(again.map(no -> 0)));
   }
 
-  /** Somebody has truncated the file: it may end before what was read, which is zeros then. */
+  /** Handles a read that revealed a truncate: zeros that were read may lie beyond the new end. */
   private CompletionStage<Result<Integer>> readCut(
       OpenInode open, long offset, MemorySegment destination, int epoch, Result<Integer> before) {
     return afterLearning(
@@ -179,13 +181,15 @@ public record FileContent(
                     : read.get());
   }
 
-  /** An OSD that has left the file to another one says so, or takes it for deleted later. */
+  /**
+   * An OSD from which the file was migrated replies EAGAIN, and later treats the file as deleted.
+   */
   private static boolean mayHaveMoved(@Nullable Result<?> result) {
     return result instanceof Result.Failed<?> f
         && (f.errno() == Errno.EAGAIN || f.errno() == Errno.ESTALE);
   }
 
-  /** Does it once more where the content has moved since this client heard of it. */
+  /** Retries the operation if the file was migrated since this client fetched its location. */
   private CompletionStage<Result<Integer>> orElsewhere(
       OpenInode open,
       KnownContent.Target asked,
@@ -200,8 +204,8 @@ public record FileContent(
   }
 
   /**
-   * Writes all, or fails: then the size is what it was, and what reached any OSD all the same is
-   * synced with the next flush. While the file is being truncated it waits and tries again.
+   * Writes all bytes or fails. After a failure the size is unchanged, and the next flush syncs any
+   * parts that reached an OSD. Waits and retries while the file is being truncated.
    */
   public CompletionStage<Result<Integer>> write(OpenInode open, long offset, MemorySegment source) {
     Write write = new Write(open, new At(offset), source, retry.begin());
@@ -209,7 +213,7 @@ public record FileContent(
     return write.done();
   }
 
-  /** How far a file reaches is known for certain then, if it may end before that. */
+  /** Fetches the current size from the MRC if the known size is less than {@code end}. */
   CompletionStage<Result<Done>> lookBehind(OpenInode open, long end) {
     return end <= open.content().sizeBytes()
         ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
@@ -217,9 +221,9 @@ public record FileContent(
   }
 
   /**
-   * Writes zeros that take no space, all at once; the file does not grow.
+   * Punches a hole, sending all parts in parallel. The file does not grow.
    *
-   * @return the first failure in the order of the range; then some of it may be as it was
+   * @return the first failure in offset order, after which parts of the range may be unchanged
    */
   CompletionStage<Result<Done>> punch(OpenInode open, long offset, long end) {
     CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
@@ -238,8 +242,8 @@ public record FileContent(
   }
 
   /**
-   * The file reaches at least so far then, as after a write there of nothing at all. No OSD takes
-   * part, which would know of a truncate by somebody else: the MRC is asked.
+   * Extends the file to at least that size, like an empty write at that offset. Asks the MRC first,
+   * because no OSD is involved that could reveal another client's truncate.
    */
   public CompletionStage<Result<Done>> reach(OpenInode open, long endOffset) {
     return learn(open, 0)
@@ -252,15 +256,15 @@ public record FileContent(
   }
 
   /**
-   * The same behind the end of the file, one after the other of this client's.
+   * Appends to the file. This client's appends run one at a time.
    *
-   * @return where it was written
+   * @return the offset of the written data
    */
   public CompletionStage<Result<Long>> append(OpenInode open, MemorySegment source) {
     return append(open, source, Memo.NONE);
   }
 
-  /** The same of a request that may come again: it gets the place that it had. */
+  /** Appends for a request that may be resent. A resent request gets its original offset. */
   public CompletionStage<Result<Long>> append(OpenInode open, MemorySegment source, Memo memo) {
     return open.appender().inTurn(() -> appendNow(open, source, memo));
   }
@@ -277,7 +281,7 @@ public record FileContent(
             });
     Write write = new Write(open, end, source, retry.begin());
     Runnable begin = () -> rewrites.begin(open, write.length(), () -> attempt(write));
-    if (open.lastLook().isOld(now())) { // somebody may have written far behind
+    if (open.lastLook().isOld(now())) { // another client may have written far beyond the known end
       var unused = lookSoon(open).thenRun(begin);
     } else {
       begin.run();
@@ -285,7 +289,7 @@ public record FileContent(
     return write.done().thenApply(result -> result.map(written -> end.offset));
   }
 
-  /** What is to be written, and who waits for it. */
+  /** A write in progress, and the future of its caller. */
   private record Write(
       OpenInode open,
       Place place,
@@ -301,18 +305,18 @@ public record FileContent(
     }
   }
 
-  /** Where a write goes. */
+  /** Determines the offset of a write. */
   private sealed interface Place {
-    /** Where the next attempt begins. */
+    /** Returns the offset for the next attempt. */
     long offset(KnownContent.Target t);
 
-    /** At least so far the file reaches when so many bytes are written there. */
+    /** Returns the minimum file size after the write. */
     default long reach(long offset, int length) {
       return offset + length;
     }
   }
 
-  /** Of zeros that are to be a hole, and make no file longer. */
+  /** The position of a punched hole, which never extends the file. */
   private record Within(long offset) implements Place {
     @Override
     public long offset(KnownContent.Target t) {
@@ -325,7 +329,7 @@ public record FileContent(
     }
   }
 
-  /** Where its caller wants it. */
+  /** An offset that the caller chose. */
   private record At(long offset) implements Place {
     @Override
     public long offset(KnownContent.Target t) {
@@ -333,12 +337,14 @@ public record FileContent(
     }
   }
 
-  /** Behind the end of the file. For one attempt at a time. */
+  /** The end of the file. Used by one attempt at a time. */
   private static final class Behind implements Place {
     private final KnownContent known;
     private volatile long offset;
 
-    /** At least so far the file reaches; or, where it is kept, the place of this append. */
+    /**
+     * A lower bound of the file size or, if {@link #isKept}, the offset reserved for this append.
+     */
     private volatile long end;
 
     private volatile boolean isKept;
@@ -448,7 +454,7 @@ public record FileContent(
                   attempt(w);
                 } else {
                   open.appender().renumber();
-                  afterLearning(w); // the MRC may know of an end that is much further
+                  afterLearning(w); // the MRC may know a much larger size
                 }
               } else {
                 Result<Integer> written = result == null ? null : result.map(end -> w.length());
@@ -475,7 +481,7 @@ public record FileContent(
     if (result == null) {
       w.done().completeExceptionally(failure);
     } else if (result instanceof Result.Failed<Integer> f && f.errno() == Errno.EAGAIN) {
-      afterLearning(w); // Somebody has truncated the file, or its content has moved.
+      afterLearning(w); // The file was truncated or migrated.
     } else if (mayHaveMoved(result)) {
       var unused =
           orElsewhere(
@@ -507,13 +513,13 @@ public record FileContent(
     return isThere;
   }
 
-  /** Learns what the file's epoch is and writes again with that one, after a pause. */
+  /** Fetches the file's current truncate epoch, and retries the write with it after a pause. */
   private void afterLearning(Write w) {
     OpenInode open = w.open();
     learn(open, Long.MAX_VALUE)
         .whenComplete(
             (learnt, failure) -> {
-              w.tries().answered(); // however long disks took for it
+              w.tries().answered(); // time spent waiting for disks does not count
               if (failure != null) {
                 w.done().completeExceptionally(failure);
               } else if (learnt instanceof Result.Failed<Done> f) {
@@ -529,17 +535,17 @@ public record FileContent(
   }
 
   /**
-   * Asks the MRC what is new of the file.
+   * Fetches the file's current state from the MRC.
    *
-   * @param end a cut that is pending has to be finished where it cuts before that
+   * @param end a pending truncate to a size below this offset is completed first
    */
   private CompletionStage<Result<Done>> learn(OpenInode open, long end) {
     return describe(open, end).thenApply(result -> result.map(d -> Done.DONE));
   }
 
   /**
-   * Asks the MRC in the background, at most once a second. The answer tells whether the file has
-   * moved, and whether other clients have it open.
+   * Fetches the file's description in the background, at most once a second. The reply shows
+   * whether the file was migrated, and whether other clients have it open.
    */
   void refresh(OpenInode open) {
     if (open.lastRefresh().isDue(now())) {
@@ -569,7 +575,7 @@ public record FileContent(
                     }));
   }
 
-  /** Disks are waited for as long as reads and writes wait for them. */
+  /** Completes a pending truncate, with the same disk timeout as reads and writes. */
   private CompletionStage<Result<FileDescription>> finishCut(OpenInode open) {
     List<OsdId> osds = open.content().target().xlocs().first().osds();
     return mrc.ask(
@@ -579,7 +585,7 @@ public record FileContent(
         retry.longest());
   }
 
-  /** The MRC would refuse the size, and with it that of all other writes. */
+  /** Returns EFBIG. The MRC would refuse the size report, which covers all other writes too. */
   private static <T> Result<T> behindTheLongest(OpenInode open) {
     return Result.failed(
         Errno.EFBIG,

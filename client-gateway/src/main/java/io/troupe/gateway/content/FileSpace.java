@@ -16,18 +16,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** Which parts of files take space, as their OSDs say. Thread-safe. */
+/**
+ * Finds out which ranges of a file are allocated, and whether its OSDs have free space.
+ * Thread-safe.
+ */
 public record FileSpace(ClusterPort cluster, Mrc mrc) {
-  /** Nobody waits longer to learn how much space a file takes. */
+  /** The timeout for determining a file's allocated size. */
   private static final int SOON_MILLIS = 500;
 
-  /** A listing asks for each of its files: some hundred objects of each OSD at a time. */
+  /**
+   * Limits the requests per OSD, each for a few hundred objects, because a listing stats every
+   * file.
+   */
   private static final int PARTS_PER_STAT = 4;
 
-  /** What a fast disk takes between a few heartbeats. */
+  /** The amount that a fast disk can write within a few heartbeats. */
   private static final long AMPLE_BYTES = 1L << 30;
 
-  /** Whether its OSDs have that much free, by what the DIR has heard of them last. */
+  /**
+   * Whether the file's OSDs have that much free space, according to their last reports to the DIR.
+   */
   public boolean hasRoom(OpenInode open, long bytes) {
     List<OsdId> osds = open.content().target().xlocs().first().osds();
     long each = bytes / osds.size();
@@ -36,7 +44,10 @@ public record FileSpace(ClusterPort cluster, Mrc mrc) {
         .allMatch(osd -> osd.record().freeBytes() >= each);
   }
 
-  /** False if an OSD is known to be offline, or could fill up before the DIR hears of it. */
+  /**
+   * Returns false if an OSD is known to be offline, or could fill up before it reports that to the
+   * DIR.
+   */
   public boolean hasAmpleSpace(OsdId osd) {
     return cluster
         .nodeOf(osd)
@@ -45,7 +56,7 @@ public record FileSpace(ClusterPort cluster, Mrc mrc) {
         .isEmpty();
   }
 
-  /** The next content, or the next hole, at or behind an offset; ENXIO behind the end. */
+  /** Finds the next data or hole at or after an offset; ENXIO beyond the end of the file. */
   public CompletionStage<Result<Long>> seek(OpenInode open, long offset, boolean hole) {
     long size = open.content().sizeBytes();
     if (offset < 0 || offset >= size) {
@@ -57,12 +68,15 @@ public record FileSpace(ClusterPort cluster, Mrc mrc) {
             found ->
                 found instanceof Result.Failed<Long>(Errno errno, String detail)
                         && errno != Errno.ENXIO
-                    // An OSD is away: who reads from it waits, and all may be content.
+                    // An OSD is unreachable. Report everything as data; a read will wait for the
+                    // OSD.
                     ? Result.ok(hole ? size : offset)
                     : found);
   }
 
-  /** Of a file that need not be open; ETIMEDOUT where that takes long. */
+  /**
+   * Returns the allocated size of a file, which need not be open; ETIMEDOUT if that takes too long.
+   */
   public CompletionStage<Result<Long>> allocatedBytes(FileId file, Attributes attributes) {
     long size = attributes.sizeBytes();
     CompletionStage<Result<FileDescription>> located =

@@ -33,16 +33,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes files' writes durable on their OSDs, finds out whether these still have them, and tells the
- * MRC how far they reach: carries out what the {@link FlushCore} of each file says, and {@link
- * Leftovers} for all of them. Thread-safe.
+ * Syncs writes on their OSDs, detects lost writes, and reports file sizes to the MRC. Executes the
+ * steps of each file's {@link FlushCore}, and the syncs in {@link Leftovers}. Thread-safe.
  */
 public final class Flush {
   private static final Logger LOG = LoggerFactory.getLogger(Flush.class);
 
   private static final Result<Done> OK = Result.ok(Done.DONE);
 
-  /** A sync may take longer, and be answered all the same; a message may be lost. */
+  /** A sync is resent at this interval in case a message was lost. A later reply still counts. */
   private static final Duration ASK_AGAIN = Duration.ofSeconds(5);
 
   /** Most syncs are answered by then. */
@@ -50,7 +49,10 @@ public final class Flush {
 
   private static final Duration ASK_SET_AGAIN = Duration.ofMillis(100);
 
-  /** Of the time waited so far: so much longer than a fail-over an fsync takes. */
+  /**
+   * The resend interval is the time waited divided by this, which bounds an fsync's delay after a
+   * failover.
+   */
   private static final int PART_OF_WAIT = 16;
 
   private final ClusterPort cluster;
@@ -65,9 +67,9 @@ public final class Flush {
   private final Set<OsdId> confirming = ConcurrentHashMap.newKeySet();
 
   /**
-   * For all files of a volume.
+   * Creates the flusher for all files of a volume.
    *
-   * @param isThere whether an OSD was heard of just now: one with a slow disk is waited for
+   * @param isThere whether an OSD has replied recently; a live OSD with a slow disk is waited for
    */
   public Flush(
       ClusterPort cluster,
@@ -79,7 +81,7 @@ public final class Flush {
     this(cluster, mrc, retry, isThere, rules, rewrites, Optional.empty());
   }
 
-  /** The same of a client that may defer what it reports. */
+  /** Creates the flusher of a client that may buffer its size reports. */
   public Flush(
       ClusterPort cluster,
       Mrc mrc,
@@ -115,7 +117,7 @@ public final class Flush {
     return leftovers.takeLoss(directory);
   }
 
-  /** A regular file that this client did not have open. */
+  /** Creates the state for this client's first open of a regular file. */
   public OpenInode opened(FileId file, FileDescription d) {
     return new OpenInode(file, d, leftovers, new OfFile(mrc, file.inode()), rules);
   }
@@ -151,12 +153,14 @@ public final class Flush {
     return done;
   }
 
-  /** Others see how far this client has written, whatever is being flushed. */
+  /**
+   * Makes the size of this client's writes visible to other clients, regardless of running flushes.
+   */
   public CompletionStage<Result<Done>> publish(OpenInode open) {
     return open.afterDrain(Drain.SYNC, () -> told(open, open.content().toPublish(), false));
   }
 
-  /** The same, for a recall; nothing is left to be told then of what was written before. */
+  /** Publishes the size for a recall. Afterwards no earlier write remains to be reported. */
   public CompletionStage<Result<Done>> handBack(OpenInode open) {
     return open.drain(Drain.RECALL).thenCompose(drained -> handBackSize(open));
   }
@@ -169,8 +173,8 @@ public final class Flush {
   }
 
   /**
-   * What a close waits for. A small new file whose writes are all in the journal only has its size
-   * put into the backlog; {@link #afterClose} does the rest.
+   * Runs the flush that a close waits for. A small new file whose writes are all in the journal
+   * only has its size put into the backlog; {@link #afterClose} does the rest.
    */
   public CompletionStage<Result<Done>> close(OpenInode open) {
     boolean isInBackground =
@@ -192,12 +196,15 @@ public final class Flush {
         .orElseGet(() -> CompletableFuture.completedFuture(OK));
   }
 
-  /** While a flush waits for OSDs the MRC hears how far the file reaches all the same. */
+  /** Reports the file size to the MRC while a flush is still waiting for OSDs. */
   public void reportBeside(OpenInode open) {
     carryOut(open, open.flushes().reportBeside());
   }
 
-  /** Runs it while no flush of the file is under way; none begins until its stage is done. */
+  /**
+   * Runs the action when no flush of the file is in progress, and blocks flushes until it
+   * completes.
+   */
   public <T> CompletionStage<Result<T>> inTurn(
       OpenInode open, Supplier<CompletionStage<Result<T>>> action) {
     CompletableFuture<Result<T>> done = new CompletableFuture<>();
@@ -225,7 +232,8 @@ public final class Flush {
                 answer -> {
                   carryOut(open, core.synced(osd, answer));
                   if (answer instanceof Result.Ok<Synced>(Synced s) && !isAt(open, osd)) {
-                    // Nothing is left to that one: it has come to the disk of another.
+                    // The file was migrated and is durable on another OSD, so no sync is pending on
+                    // this one.
                     int ignored = leftovers.synced(osd, leftovers.of(open.file(), osd), s.boot());
                   }
                 });
@@ -253,7 +261,10 @@ public final class Flush {
     }
   }
 
-  /** There is always an answer: who waits for this flush, and those behind it, need one. */
+  /**
+   * Sends a request and turns exceptions into EIO, because this flush and the queued ones need a
+   * reply.
+   */
   static <T> void ask(Supplier<CompletionStage<Result<T>>> question, Consumer<Result<T>> answer) {
     CompletionStage<Result<T>> asked;
     try {
@@ -273,7 +284,10 @@ public final class Flush {
         left -> askSync(osd, file, soon, left));
   }
 
-  /** The master of a set that dies takes the question along, and the next one is there soon. */
+  /**
+   * Resends sooner to a replica set: a request dies with the master, and a new master is elected
+   * quickly.
+   */
   private static Duration askAgain(OsdId osd, Duration waited) {
     if (!osd.isSet()) {
       return ASK_AGAIN;
@@ -304,7 +318,7 @@ public final class Flush {
             });
   }
 
-  /** One that does not answer may have left the file to another one. */
+  /** Syncs the file on an OSD. If the OSD does not reply, checks whether the file was migrated. */
   private CompletionStage<Result<Synced>> sync(OpenInode open, OsdId osd, boolean soon) {
     AtomicBoolean isFirst = new AtomicBoolean(isAt(open, osd));
     return retry.untilOneIsAnswered(
@@ -378,9 +392,9 @@ public final class Flush {
     return mrc.ask(file.partition(), r -> new VolumeCommand.GetAttributes(file.inode(), r));
   }
 
-  // ---- what closes have left to OSDs
+  // ---- syncs that closes did not wait for
 
-  /** The same, where it is not under way and there is anything to ask for; nobody waits for it. */
+  /** Runs {@link #confirm()} in the background, except for OSDs where it is already running. */
   public void confirmLater() {
     for (Leftovers.Question q : leftovers.questions()) {
       if (confirming.add(q.osd())) {
@@ -390,15 +404,19 @@ public final class Flush {
   }
 
   /**
-   * Has the OSDs sync what closes have left to them, so that nobody need remember it.
+   * Makes the OSDs sync the data that closes did not wait for, so that it need not be tracked any
+   * more.
    *
-   * @return EIO where something is lost
+   * @return EIO if data was lost
    */
   public CompletionStage<Result<Done>> confirm() {
     return confirm(leftovers.questions());
   }
 
-  /** The same of what closes of one file have left; who asks tells of what was lost before, too. */
+  /**
+   * Completes the pending syncs of one file. Also returns earlier losses, which the caller must
+   * report.
+   */
   public CompletionStage<Result<Done>> confirm(FileId file) {
     return confirm(leftovers.questions(file))
         .thenApply(
@@ -408,7 +426,7 @@ public final class Flush {
                     : r);
   }
 
-  /** Whether closes have left anything to an OSD that may not be on its disk yet, or is lost. */
+  /** Whether any data of closed files may not be durable yet, or is lost. */
   public boolean hasLeft() {
     return !leftovers.isEmpty() || leftovers.hasLosses();
   }
@@ -434,7 +452,7 @@ public final class Flush {
         Errno.EIO, "OSD " + q.osd() + " lost what was written to " + missing + " files");
   }
 
-  /** The first failure, when all are done. */
+  /** Completes when all stages have, with the first failure if there is one. */
   public static CompletionStage<Result<Done>> together(
       List<CompletionStage<Result<Done>>> answers) {
     CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(OK);

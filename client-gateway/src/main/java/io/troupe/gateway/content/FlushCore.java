@@ -19,26 +19,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flushes of one file: whom they ask, what the answers come to, who waits for which. It follows
- * from what it is told alone: no future, clock or I/O. Each call returns what is to be done next;
- * of each question it has to hear the answer, once, or that there is none. Its callers come from
- * many threads, one at a time.
+ * Decides, for the flushes of one file, which servers to contact, what their replies mean, and
+ * which callers wait for which flush. It has no futures, clock or I/O. Each call returns the next
+ * steps, and the caller must deliver exactly one reply or failure for each request. Thread-safe.
  *
- * <p>Flushes follow each other: who asks while one is under way must not be told that there is
- * nothing to do, for that one may still fail. One that has not begun covers all that was done
- * before it begins, so that who asks for no more in the meantime gets the same: nobody waits for
- * more than three.
+ * <p>Flushes run one at a time. A caller that arrives during a flush must not succeed at once,
+ * because that flush may still fail. A queued flush covers everything done before it starts, so
+ * later callers that need no higher level share it. No caller waits for more than three flushes.
  *
- * <p>Bytes and size are made durable at the same time: each has its disk to wait for. Where only
- * the size arrives, by a crash or because an OSD fails, the file is longer and reads as zeros where
- * bytes are missing: nobody was told that they are there, and what was cut before never comes back,
- * since the size counts only with the epoch of its writes. It is what a report of sizes without a
- * flush may leave behind, too.
+ * <p>Data and size are made durable in parallel, on different disks. If only the size survives a
+ * crash or an OSD failure, the file is longer and the missing bytes read as zeros. That is safe:
+ * those bytes were never confirmed as durable, and truncated data never reappears, because a size
+ * is valid only with the epoch of its writes. A size report without a flush can have the same
+ * result.
  */
 final class FlushCore {
   private static final Result<Done> OK = Result.ok(Done.DONE);
 
-  /** What the rest of the client knows about the file and its volume at this moment. */
+  /** The client's current view of the file and its volume. */
   interface Environment {
     /** Whether closes do not wait for disks. */
     boolean syncsLater();
@@ -55,21 +53,21 @@ final class FlushCore {
 
   private sealed interface Turn {
     record Flush(Flushing how, List<Consumer<Result<Done>>> waiting) implements Turn {
-      /** Others may wait for this one, which has not begun, instead of one of their own. */
+      /** Whether a caller that needs the given level can share this queued flush. */
       boolean serves(Flushing wanted) {
         return how.syncsBytes() && wanted.syncsBytes() && wanted.isIn(how);
       }
     }
 
-    /** What must not happen beside a flush. */
+    /** An action that must not run concurrently with a flush. */
     record Other(Runnable begin) implements Turn {}
   }
 
   /**
-   * What an OSD was asked for.
+   * A sync request that was sent to an OSD.
    *
-   * @param mine what this client has written there and nobody has synced
-   * @param left what closes have left to it
+   * @param mine this client's unsynced writes on the OSD
+   * @param left the pending syncs of earlier closes on the OSD
    * @param until see {@link KeptWrites#synced}
    */
   private record Question(
@@ -95,13 +93,13 @@ final class FlushCore {
   private final Environment state;
   private final Rules rules;
 
-  /** Of the last durable flush that succeeded. */
+  /** The state at the last successful durable flush. */
   private SyncPoint lastSync = SyncPoint.NONE;
 
-  /** The first one is under way. */
+  /** The task at the head is running. */
   private final Deque<Turn> turns = new ArrayDeque<>(1);
 
-  // Of the flush under way:
+  // State of the running flush.
   private final Map<OsdId, Question> asked = new HashMap<>(0);
   private KnownContent.@Nullable Report report;
   private long reportAloneSince;
@@ -109,7 +107,7 @@ final class FlushCore {
   private long lastLoggedWrite;
   private SyncPoint thisSync = SyncPoint.NONE;
 
-  /** The MRC is asked what it has on its disk, and may have to be told again then. */
+  /** The flush is checking which size is durable at the MRC, and may have to report it again. */
   private boolean asksMrc;
 
   private boolean isDraining;
@@ -117,13 +115,16 @@ final class FlushCore {
   private Result<Done> outcome = OK;
   private int unanswered;
 
-  /** The report is not of the flush, which may end before it; the next turn does not begin. */
+  /**
+   * A report outside the flush is in flight. The flush may end first, but the next task waits for
+   * it.
+   */
   private boolean reportsBeside;
 
   /**
-   * Makes one.
+   * Creates the state machine of a file.
    *
-   * @param leftovers of closes of this client
+   * @param leftovers the pending syncs of this client's closes
    */
   FlushCore(
       FileId file, KnownContent content, Leftovers leftovers, Environment state, Rules rules) {
@@ -141,7 +142,10 @@ final class FlushCore {
     return turns.isEmpty() && !reportsBeside;
   }
 
-  /** Nothing is left to be flushed or reported: in one look, since a flush may just fail. */
+  /**
+   * Whether nothing is left to flush or report. The check is atomic, since a flush may fail at any
+   * time.
+   */
   synchronized boolean isClean() {
     return isIdle() && content.isClean();
   }
@@ -164,7 +168,7 @@ final class FlushCore {
     return queue(new Turn.Flush(how, waiting));
   }
 
-  /** No flush runs from when it begins until {@link #turnEnds}. */
+  /** Queues an action. No flush runs from its start until {@link #turnEnds}. */
   synchronized List<FlushStep> inTurn(Runnable begin) {
     return queue(new Turn.Other(begin));
   }
@@ -185,7 +189,7 @@ final class FlushCore {
     return steps;
   }
 
-  /** Goes on with the queue; in a loop, since a flush may have nothing to do. */
+  /** Starts the next task. Loops because a flush may have nothing to do. */
   private void begin(List<FlushStep> steps) {
     while (!turns.isEmpty() && !reportsBeside) {
       switch (turns.getFirst()) {
@@ -249,12 +253,12 @@ final class FlushCore {
   private void askMrc(Flushing how, List<FlushStep> steps) {
     if ((how == Flushing.DATASYNC && isSizeDurable())
         || (how.isDurable() && content.isCoveredByMark(lease()))) {
-      return; // the next periodic report tells the MRC
+      return; // the next periodic report updates the MRC
     }
     if (content.hasReport()) {
       report(how, steps);
     } else if (how.isDurable()) {
-      // What was reported before may not be on the MRC's disk yet, or may have gone with it.
+      // Earlier reports may not be durable at the MRC yet, or may have been lost in a crash.
       asksMrc = true;
       ask(new FlushStep.SyncMetadata(), steps);
     }
@@ -316,7 +320,7 @@ final class FlushCore {
     unanswered++;
   }
 
-  // ---- answers
+  // ---- replies
 
   /** The writes that were buffered when the flush began are at their OSDs, or are lost. */
   synchronized List<FlushStep> drained(Result<Done> answer) {
@@ -334,7 +338,7 @@ final class FlushCore {
     return answered(answer, steps);
   }
 
-  /** Of an OSD. */
+  /** Handles an OSD's reply to a sync. */
   synchronized List<FlushStep> synced(OsdId osd, Result<Synced> answer) {
     Question q = asked.get(osd);
     List<FlushStep> steps = new ArrayList<>(3);
@@ -357,7 +361,8 @@ final class FlushCore {
             && q.mine().get().isLostTo(s.incarnation())
             && rules.keep(Rules.Rule.COMPARE_INCARNATIONS);
     if (content.kept().takeLoss(osd)) {
-      q.mine().ifPresent(mine -> content.unsynced(osd, mine)); // others of them may be there
+      // the OSD may still have other writes
+      q.mine().ifPresent(mine -> content.unsynced(osd, mine));
       return answered(lost("OSD " + osd, steps), steps);
     }
     if (!lost) {
@@ -366,7 +371,7 @@ final class FlushCore {
       return answered(OK, steps);
     }
     boolean isAllKept = !content.kept().takeDropped(osd) && q.mine().get().kept();
-    // One that has left the file to another takes nothing, but may have all by now.
+    // An OSD from which the file was migrated accepts no replay, but may have received all writes.
     boolean isMade =
         s.takesRewrites() || (isAllKept && !content.kept().isBehind(osd, s.incarnation()));
     Result<Done> result = OK;
@@ -383,9 +388,9 @@ final class FlushCore {
   }
 
   /**
-   * Of an OSD that had lost writes: EEXIST where some cannot be made again.
+   * Handles the result of a write replay.
    *
-   * @param answer the incarnation that has them
+   * @param answer the incarnation that now has the writes, or EEXIST if some cannot be replayed
    */
   synchronized List<FlushStep> rewritten(OsdId osd, Result<Long> answer) {
     Question q = Objects.requireNonNull(asked.get(osd), "it was not asked");
@@ -397,14 +402,16 @@ final class FlushCore {
       }
       return answered(OK, steps);
     }
-    // Others of them may still be missing; what was not kept the sync has told of.
+    // Other writes may still be missing. The sync has reported the loss of those without a copy.
     q.mine().ifPresent(mine -> content.unsynced(osd, mine.told()));
     return lost || (answer instanceof Result.Failed<Long> f && f.errno() == Errno.EEXIST)
         ? answered(lost("OSD " + osd, steps), steps)
         : answered(answer, steps);
   }
 
-  /** Of the MRC, to a report. What it has taken is reported, whatever becomes of the flush. */
+  /**
+   * Handles the MRC's reply to a size report. An accepted report stands even if the flush fails.
+   */
   synchronized List<FlushStep> reported(Result<Attributes> answer) {
     KnownContent.Report made = Objects.requireNonNull(report, "nothing was reported");
     report = null;
@@ -426,8 +433,8 @@ final class FlushCore {
   }
 
   /**
-   * Tells the MRC how far the file reaches while a flush still waits for OSDs, which may take their
-   * time: others are to see it.
+   * Reports the size while a flush still waits for OSDs, so that slow OSDs do not hide it from
+   * other clients.
    */
   synchronized List<FlushStep> reportBeside() {
     if (!(turns.peek() instanceof Turn.Flush)
@@ -441,7 +448,7 @@ final class FlushCore {
     return List.of(takeReport(Flushing.REPORT));
   }
 
-  /** Of the MRC, which has all on its disk that it knew when it was asked. */
+  /** Handles the MRC's reply to a sync, which covers all changes that preceded the request. */
   synchronized List<FlushStep> metadataSynced(Result<Done> answer) {
     List<FlushStep> steps = new ArrayList<>(3);
     if (answer instanceof Result.Ok<Done> && !isSizeDurable()) {
@@ -452,7 +459,9 @@ final class FlushCore {
     return answered(answer, steps);
   }
 
-  /** Of the MRC, after a sync: what it has forgotten it is told again. */
+  /**
+   * Checks the MRC's attributes after a sync, and repeats the size report if the MRC has lost it.
+   */
   synchronized List<FlushStep> attributes(Result<Attributes> answer) {
     asksMrc = false;
     List<FlushStep> steps = new ArrayList<>(3);
@@ -466,7 +475,7 @@ final class FlushCore {
     return answered(answer, steps);
   }
 
-  /** The first failure is the outcome, when all have answered, unless something is lost. */
+  /** Counts a reply. The outcome of the flush is the first failure, unless data was lost. */
   private List<FlushStep> answered(Result<?> answer, List<FlushStep> steps) {
     if (answer instanceof Result.Failed<?> f && outcome instanceof Result.Ok<Done>) {
       outcome = f.as();
@@ -478,11 +487,14 @@ final class FlushCore {
     return steps;
   }
 
-  /** All have answered: whether others are to be asked, or it has ended. */
+  /**
+   * Runs after the last reply. Returns true if it sends more requests, and otherwise ends the
+   * flush.
+   */
   private boolean goesOn(Turn.Flush flush, List<FlushStep> steps) {
     if (flush.how().isDurable()) {
       if (outcome instanceof Result.Ok<Done>) {
-        askOthers(steps); // the MRC may have told that the file reaches further
+        askOthers(steps); // the MRC may have returned a larger size
         if (unanswered > 0) {
           return true;
         }
@@ -502,7 +514,9 @@ final class FlushCore {
     return false;
   }
 
-  /** Counts more than other failures: to flush once more does not help. */
+  /**
+   * Fails the flush with a data loss. This overrides other failures, because a retry cannot help.
+   */
   private Result<Done> lost(String by, List<FlushStep> steps) {
     content.lossTold();
     steps.add(new FlushStep.TellLoss(by));

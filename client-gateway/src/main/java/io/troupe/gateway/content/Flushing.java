@@ -1,14 +1,14 @@
 package io.troupe.gateway.content;
 
-/** How much of what a client knows of a file a flush brings to where; each does more. */
+/** The guarantee that a flush gives. Each level includes the previous ones. */
 public enum Flushing {
-  /** The MRC hears how far the file reaches. */
+  /** Reports the file size to the MRC. */
   REPORT,
-  /** And its bytes are durable. What close waits for. */
+  /** Also syncs the data, as the volume's durability requires. A close waits for this level. */
   CLOSE,
-  /** And so are its size and the data that other clients have closed: fdatasync(2). */
+  /** Also makes the size durable, and the data that other clients have closed: fdatasync(2). */
   DATASYNC,
-  /** And so is all its metadata, whatever the MRC waits for by itself. */
+  /** Also makes all metadata durable, regardless of the volume's durability. */
   FSYNC;
 
   boolean syncsBytes() {
@@ -20,7 +20,7 @@ public enum Flushing {
     return compareTo(DATASYNC) >= 0;
   }
 
-  /** Whether who wants this gets it from that. */
+  /** Whether a flush of the other level includes this one. */
   boolean isIn(Flushing other) {
     return compareTo(other) <= 0;
   }

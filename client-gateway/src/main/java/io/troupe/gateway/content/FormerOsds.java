@@ -17,14 +17,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * What has become of writes to an OSD that has left the file to another one since, and may be gone:
- * whoever has the content knows.
+ * Syncs writes that went to an OSD from which the file has since been migrated. That OSD may be
+ * gone, so the file's current OSDs answer for it.
  */
 record FormerOsds(ClusterPort cluster, Mrc mrc, Timer timer) {
   /**
-   * As that OSD would answer a sync. It is asked once more beside, since no MRC may know better.
+   * Returns the reply that the former OSD would give to a sync. Also retries that OSD in parallel,
+   * since the MRC may know no newer location.
    *
-   * @param still asks that one
+   * @param still sends the sync to the former OSD
    */
   CompletionStage<Result<Synced>> syncOf(
       OpenInode open, OsdId former, Supplier<CompletionStage<Result<Synced>>> still) {
@@ -51,7 +52,7 @@ record FormerOsds(ClusterPort cluster, Mrc mrc, Timer timer) {
     return first;
   }
 
-  /** At most once a second. */
+  /** Fetches the file's location, at most once a second. */
   private CompletionStage<Result<Done>> learn(OpenInode open) {
     long now = timer.nanos();
     return open.lastSearch().isOld(now)
@@ -73,7 +74,7 @@ record FormerOsds(ClusterPort cluster, Mrc mrc, Timer timer) {
                 }));
   }
 
-  /** Of a striped file only one of them has what that one had. */
+  /** Asks all current OSDs, because only one OSD of a stripe has the former OSD's data. */
   private CompletionStage<Result<Synced>> ask(OpenInode open, XLocSet now, OsdId former) {
     CompletionStage<Result<Synced>> all =
         CompletableFuture.completedFuture(Result.ok(Synced.UNKNOWN));
@@ -85,7 +86,7 @@ record FormerOsds(ClusterPort cluster, Mrc mrc, Timer timer) {
     return all;
   }
 
-  /** Who knows counts most, then who has not answered. */
+  /** Prefers a definite reply to a failure, and a failure to "unknown". */
   private static Result<Synced> either(Result<Synced> one, Result<Synced> other) {
     if (one.equals(Result.ok(Synced.UNKNOWN))) {
       return other;

@@ -14,9 +14,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/** How far this client may write into one file of a volume with quotas. Thread-safe. */
+/**
+ * Tracks the offset up to which this client may write to one file of a volume with quotas.
+ * Thread-safe.
+ */
 final class HeldVoucher {
-  /** Then what is not used goes back: somebody else may lack it. */
+  /** Unused quota is returned after this time, because another writer may need it. */
   private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long MOST_SPARE_BYTES = 64 << 20;
@@ -27,10 +30,10 @@ final class HeldVoucher {
   private int epoch = -1;
   private long reach;
 
-  /** Of the writes that it has let through. */
+  /** The highest end offset of the admitted writes. */
   private long used;
 
-  /** From where they went on since room was last given back. */
+  /** The offset at which writing resumed after quota was last returned. */
   private long runBegin = -1;
 
   private long givenAt;
@@ -40,7 +43,7 @@ final class HeldVoucher {
     this.inode = inode;
   }
 
-  /** Whether a write may reach so far; then that counts as used. */
+  /** Whether a write may end at that offset. If so, the range counts as used. */
   synchronized boolean admits(int truncateEpoch, long end) {
     boolean fits = truncateEpoch == epoch && end <= reach;
     if (fits) {
@@ -49,14 +52,18 @@ final class HeldVoucher {
     return fits;
   }
 
-  /** What is asked for: who goes on writing gets as much to spare as it has written. */
+  /**
+   * A request to resize the voucher. A continuing writer gets as much spare quota as it has
+   * written.
+   */
   record Wish(VolumeCommand.Writer writer, long heldBytes, long reachBytes, long spareBytes) {}
 
   /**
-   * Asks for more, unless somebody does: then that answer is waited for. EBUSY where writers have
-   * the room to spare.
+   * Requests a larger voucher, or waits for the request in flight. Fails with EBUSY if other
+   * writers hold the remaining quota as spare.
    *
-   * @param returns what this one has to spare then: else two would wait for each other
+   * @param returns returns this writer's spare quota on EBUSY, so that two writers do not wait for
+   *     each other
    */
   CompletionStage<Result<Done>> extend(
       int truncateEpoch,
@@ -110,7 +117,7 @@ final class HeldVoucher {
     return isBusy(answer) ? giveBack(now, true) : Optional.empty();
   }
 
-  /** Whether the MRC has answered for another truncate than that. */
+  /** Whether the MRC granted the voucher for a different truncate epoch. */
   synchronized boolean isForOther(int truncateEpoch) {
     return epoch >= 0 && epoch != truncateEpoch;
   }
@@ -119,7 +126,7 @@ final class HeldVoucher {
     return new VolumeCommand.Writer(inode, writer, ++number);
   }
 
-  /** What is left of it, where that is to go back now. */
+  /** Shrinks the voucher to its used part if that is due, and returns the request for the MRC. */
   synchronized Optional<Wish> giveBack(long now, boolean atOnce) {
     if (asking.isPresent() || reach <= used || !(atOnce || now - givenAt > KEPT_NANOS)) {
       return Optional.empty();

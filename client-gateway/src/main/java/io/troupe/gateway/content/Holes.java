@@ -10,16 +10,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongBinaryOperator;
 
 /**
- * Where a file has content, by what its OSDs say of some hundred objects at a time; between that
- * are holes, which read as zeros. No question takes longer than {@link #MOST_PARTS} such answers.
+ * Finds the data and the holes of a file from its OSDs' extent lists, which cover a few hundred
+ * objects each. A search fetches at most {@link #MOST_PARTS} lists per OSD.
  */
 record Holes(ReplicaLocation replica, long sizeBytes, Osds osds) {
   static final int MOST_PARTS = 64;
 
-  /** Nothing of that kind follows. */
+  /** The result of a search that finds nothing. */
   private static final long NONE = Long.MAX_VALUE;
 
-  /** Asks OSDs. */
+  /** Fetches extent lists from OSDs. */
   interface Osds {
     /** See {@link io.troupe.actors.replica.ReplicaCommand.FindExtents}. */
     CompletionStage<Result<ReplicaExtents>> extents(OsdId osd, long fromObject);
@@ -33,7 +33,7 @@ record Holes(ReplicaLocation replica, long sizeBytes, Osds osds) {
     return e.object() * objectBytes() + e.offset();
   }
 
-  /** What the columns of the stripe say, put together. */
+  /** Queries one column of the stripe. */
   private interface OfColumn {
     CompletionStage<Result<Long>> ask(int column);
   }
@@ -52,7 +52,7 @@ record Holes(ReplicaLocation replica, long sizeBytes, Osds osds) {
     return all;
   }
 
-  /** The first byte with content at or behind the offset; ENXIO where only a hole follows. */
+  /** Returns the first offset with data at or after the offset; ENXIO if only a hole follows. */
   CompletionStage<Result<Long>> data(long offset) {
     return ofAll(c -> data(c, offset, offset / objectBytes(), MOST_PARTS), Math::min)
         .thenApply(
@@ -63,7 +63,7 @@ record Holes(ReplicaLocation replica, long sizeBytes, Osds osds) {
   }
 
   private CompletionStage<Result<Long>> data(int column, long offset, long from, int parts) {
-    if (parts == 0) { // it may have been cut off just now, and counts as there
+    if (parts == 0) { // the range may just have been truncated; treat it as data
       return CompletableFuture.completedFuture(Result.ok(Math.max(offset, from * objectBytes())));
     }
     return osds.extents(replica.osds().get(column), from)
@@ -88,9 +88,8 @@ record Holes(ReplicaLocation replica, long sizeBytes, Osds osds) {
   }
 
   /**
-   * The first byte without content at or behind the offset; at the latest the end of the file.
-   * Where content goes on for very long it is a hole without a length: who looks for content behind
-   * it finds that.
+   * Returns the first offset without data at or after the offset, at most the file size. In a very
+   * long run of data it reports a hole of length zero, at which a search for data continues.
    */
   CompletionStage<Result<Long>> hole(long offset) {
     return ofAll(
@@ -104,9 +103,9 @@ record Holes(ReplicaLocation replica, long sizeBytes, Osds osds) {
   }
 
   /**
-   * Likewise in one column.
+   * Searches one column for a hole.
    *
-   * @param at in an object of that column
+   * @param at an offset in an object of that column
    */
   private CompletionStage<Result<Long>> hole(int column, long at, int parts) {
     if (at >= sizeBytes || parts == 0) {
@@ -131,12 +130,12 @@ record Holes(ReplicaLocation replica, long sizeBytes, Osds osds) {
             });
   }
 
-  /** From the end of an object to the next one of its column. */
+  /** Returns the distance from the end of an object to the next object of its column. */
   private long others() {
     return (replica.osds().size() - 1L) * objectBytes();
   }
 
-  /** How much it takes; the size where it has too many parts to ask for all. */
+  /** Returns the allocated size, or the file size if that would take too many requests. */
   CompletionStage<Result<Long>> allocatedBytes(int mostParts) {
     return ofAll(c -> allocated(c, 0, 0, mostParts), Holes::sum)
         .thenApply(r -> r.map(sum -> sum == NONE ? sizeBytes : sum));

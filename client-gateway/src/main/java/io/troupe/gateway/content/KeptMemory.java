@@ -17,12 +17,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the journal space of a client's unsynced writes, over all its volumes. A write that finds
- * the limit reached waits until a sync has made room; if none does for a long time, the write
- * proceeds without a copy. Thread-safe.
+ * Limits the journal space of a client's unsynced writes, over all its volumes. At the limit, a
+ * write waits until a sync frees space; if none does for a long time, the write proceeds without a
+ * copy. Thread-safe.
  */
 public final class KeptMemory {
-  /** What is sent while others are let in; large writes may come beside that. */
+  /**
+   * Extra journal space for writes that are in flight while others are admitted, and for large
+   * writes.
+   */
   private static final long MORE_BYTES = 16L << 20;
 
   private record Waiting(KeptWrites of, int bytes, AtomicBoolean claimed, Runnable then) {}
@@ -34,22 +37,21 @@ public final class KeptMemory {
   private volatile long usedBytes;
   private volatile boolean isWaitedFor;
 
-  /** Somebody has waited in vain, and no room was made since. */
+  /** A waiter has timed out, and no space was freed since. */
   private volatile boolean isStuck;
 
   private volatile boolean closed;
 
-  // Under the lock of this.
+  // Guarded by this.
   private final Deque<Waiting> waiting = new ArrayDeque<>();
 
-  /** Somebody is about to let others in. */
   private boolean comes;
 
   /**
-   * Makes one.
+   * Creates a budget.
    *
-   * @param limitBytes 0 to keep nothing
-   * @param patience after which nobody waits any more where nothing gets free
+   * @param limitBytes 0 to keep no copies
+   * @param patience the time after which writes stop waiting if no space is freed
    */
   public KeptMemory(long limitBytes, Duration patience, Timer timer) {
     this.limitBytes = limitBytes;
@@ -58,7 +60,7 @@ public final class KeptMemory {
     this.inMemory = new WriteJournal(new VolatileJournalFile(), journalBytes(limitBytes));
   }
 
-  /** A sync is to make room, before anybody has to wait for it if possible. */
+  /** Whether a sync should free space now, ideally before a writer has to wait. */
   public boolean isHalfFull() {
     return usedBytes > limitBytes / 2 || isWaitedFor;
   }
@@ -68,8 +70,9 @@ public final class KeptMemory {
   }
 
   /**
-   * A write that is larger than all of it is let in, too. Files with little in it need not wait for
-   * one whose OSD is away: as much again is for them.
+   * Whether a write fits. One that exceeds the whole limit is admitted too. Files with little
+   * unsynced data may use up to twice the limit, so that a file with an unreachable OSD does not
+   * block them.
    */
   private boolean hasRoom(KeptWrites of, int bytes) {
     long share = limitBytes / 4;
@@ -81,9 +84,9 @@ public final class KeptMemory {
   }
 
   /**
-   * Runs it now, or when there is room for so many bytes.
+   * Runs the action as soon as that many bytes fit.
    *
-   * @param of the file that they are written to
+   * @param of the uncommitted writes of the file that is written
    */
   void whenRoom(KeptWrites of, int bytes, Runnable then) {
     if (hasRoom(of, bytes)) {
@@ -103,7 +106,7 @@ public final class KeptMemory {
       run(mine);
     } else {
       timer.after(patience, () -> expire(mine));
-      letIn(); // room may just have been made
+      letIn(); // space may just have been freed
     }
   }
 
@@ -113,7 +116,7 @@ public final class KeptMemory {
     }
   }
 
-  /** Nobody else need wait as long for nothing. */
+  /** Lets a timed-out write proceed, and spares later writes the same wait. */
   private void expire(Waiting w) {
     if (!w.claimed().get()) {
       isStuck = true;
@@ -144,7 +147,7 @@ public final class KeptMemory {
   }
 
   /**
-   * Copies the data of a write; empty if there is no room.
+   * Copies the data of a write; empty if there is no space.
    *
    * @param preferred the journal of a mount; without it, or if it is full, the copy ends with the
    *     process
@@ -215,7 +218,7 @@ public final class KeptMemory {
     }
   }
 
-  /** Whoever has made room is not kept by those who have waited for it. */
+  /** Admits the waiters through the timer, so that they do not delay the caller. */
   private void freed(int bytes) {
     boolean isWanted;
     synchronized (this) {
@@ -253,7 +256,7 @@ public final class KeptMemory {
     return null;
   }
 
-  /** Nobody waits any more: there may be no timer soon. */
+  /** Releases all waiters, because the timer may stop soon. */
   public void close() {
     List<Waiting> left;
     synchronized (this) {

@@ -19,11 +19,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was written to one file, and is not known to be on the disks of its OSDs: where one of them
- * began anew, and has lost it, it is written again. Thread-safe; no I/O.
+ * Keeps copies of one file's writes that are not known to be durable, so that they can be replayed
+ * if an OSD restarts and loses them. Thread-safe; no I/O.
  */
 final class KeptWrites {
-  /** By then most OSDs have synced by themselves. */
+  /** Most OSDs sync on their own within this time. */
   private static final Duration LONGEST = Duration.ofSeconds(5);
 
   /** A part of a write that one OSD has acknowledged. */
@@ -35,7 +35,7 @@ final class KeptWrites {
     private final long order;
     private final boolean appended;
 
-    // Under the lock of all.
+    // Guarded by the enclosing collection's monitor.
     private long incarnation;
     private long applied;
     private long number;
@@ -72,11 +72,11 @@ final class KeptWrites {
     }
   }
 
-  /** All of one OSD. */
+  /** The writes to one OSD. */
   private static final class Lane {
     final List<Write> writes = new ArrayList<>();
 
-    /** Of all of them, unless they are mixed. */
+    /** The incarnation of all writes, unless they are mixed. */
     long incarnation;
 
     boolean isMixed;
@@ -87,7 +87,7 @@ final class KeptWrites {
       writes.add(w);
     }
 
-    /** Looks at all of them only where the OSD has begun anew, and not all are written again. */
+    /** Scans the writes only while the replay after an OSD restart is incomplete. */
     boolean isBehind(long now) {
       if (isMixed) {
         incarnation = writes.getFirst().incarnation;
@@ -97,25 +97,29 @@ final class KeptWrites {
     }
   }
 
-  /** Something to be sent, which stays in memory until {@link #ended}. */
+  /** A write to resend. Its copy stays in memory until {@link #ended}. */
   record Again(Write write, ObjectRequest request) {}
 
   private final Map<OsdId, Lane> lanes = new HashMap<>(0);
   private volatile boolean isEmpty = true;
 
-  /** Where something could not be written again, and no flush has told so. */
+  /** The OSDs with a failed replay that no flush has reported yet. */
   private final Set<OsdId> lost = new HashSet<>(0);
 
-  /** Up to which number those had to go that their OSDs may still lose. */
+  /**
+   * For each OSD, the number up to which copies were evicted although it may still lose the writes.
+   */
   private final Map<OsdId, Long> dropped = new HashMap<>(0);
 
-  /** Since when others need room, and {@link #last} then. */
+  /**
+   * When memory pressure was noticed; {@link #marked} is the value of {@link #last} at that time.
+   */
   private @Nullable Instant markedAt;
 
   private long marked;
   private long bytes;
 
-  /** When {@link #isDue} has found some for the first time. */
+  /** When {@link #isDue} first found uncommitted writes. */
   private @Nullable Instant since;
 
   private boolean closed;
@@ -127,8 +131,8 @@ final class KeptWrites {
   }
 
   /**
-   * Whether its OSDs are to be asked for it, though nobody flushes the file: others see what was
-   * there before until it is written again.
+   * Whether to sync the OSDs although no caller flushes the file. Other clients read old data until
+   * a lost write is detected and replayed.
    */
   synchronized boolean isDue(Instant now) {
     if (isEmpty) {
@@ -142,14 +146,14 @@ final class KeptWrites {
     return false;
   }
 
-  /** In memory. */
+  /** Returns the total length of the retained writes. */
   synchronized long bytes() {
     return bytes;
   }
 
   /**
-   * Lets those go that an OSD has not taken for long though it was asked for them all the time, and
-   * others need room: where it loses them the next flush tells. To be asked now and then.
+   * Under memory pressure, evicts the copies that an OSD has failed to sync for a long time. If the
+   * OSD then loses those writes, the next flush reports it. To be called periodically.
    */
   void makeRoom(Instant now, boolean isNeeded, Duration patience, LoggedWrites logged) {
     Map<OsdId, Long> old = new HashMap<>(0);
@@ -178,26 +182,26 @@ final class KeptWrites {
     old.forEach((osd, until) -> over(osd, w -> w.number <= until));
   }
 
-  /** Whether an OSD that has begun anew may have lost some that are not kept any more. */
+  /** Returns and clears whether a restarted OSD may have lost writes whose copies were evicted. */
   synchronized boolean takeDropped(OsdId osd) {
     return dropped.remove(osd) != null;
   }
 
-  /** What was acknowledged until now has this number, or a lower one. */
+  /** Returns the highest number of the writes acknowledged so far. */
   synchronized long last() {
     return last;
   }
 
-  /** How many were written again. */
+  /** Returns the number of replayed writes. */
   synchronized long rewritten() {
     return rewritten;
   }
 
   /**
-   * An OSD has carried out a write.
+   * Records a write that an OSD has acknowledged.
    *
-   * @param attempt that it is a part of; {@link #failed} may follow
-   * @return whether it is kept; then the copy belongs to this
+   * @param attempt the attempt that the write is part of; {@link #failed} may follow
+   * @return whether the write is retained, in which case this object owns the copy
    */
   synchronized boolean add(
       OsdId osd, ObjectRequest request, KeptMemory.Copy copy, StripedIo.Parts attempt, Transfer t) {
@@ -222,16 +226,16 @@ final class KeptWrites {
     isEmpty = false;
   }
 
-  /** Whether an OSD that answers as that incarnation has lost some of it, or may have. */
+  /** Whether an OSD that replies with that incarnation may have lost some of the writes. */
   synchronized boolean isBehind(OsdId osd, long incarnation) {
     Lane lane = lanes.get(osd);
     return lane != null && lane.isBehind(incarnation);
   }
 
   /**
-   * An OSD has synced what it had acknowledged as that incarnation.
+   * Releases the writes that this incarnation of an OSD has acknowledged and now synced.
    *
-   * @param until {@link #last} when it was asked
+   * @param until the value of {@link #last} when the sync was sent
    */
   void synced(OsdId osd, long until, long incarnation) {
     over(osd, w -> w.number <= until && w.incarnation == incarnation);
@@ -240,14 +244,14 @@ final class KeptWrites {
     }
   }
 
-  /** An OSD that is that incarnation now takes nothing again: the rest is lost. */
+  /** Discards the writes to other incarnations of an OSD that accepts no replay. */
   void lost(OsdId osd, long incarnation) {
     over(osd, w -> w.incarnation != incarnation);
   }
 
   /**
-   * Others parts of it could not be written, or belong elsewhere. Whoever wrote it was told so, or
-   * writes it anew: to that it may have left its place.
+   * Discards an attempt whose other parts failed or belong at another offset. The writer got an
+   * error or retries, and a later write may use the range.
    */
   void failed(StripedIo.Parts attempt) {
     List<OsdId> osds;
@@ -277,7 +281,7 @@ final class KeptWrites {
     over.forEach(w -> w.copy.close());
   }
 
-  /** Those that are being sent are closed when that ends. */
+  /** Accounts for removed writes. A copy that is being replayed is closed when its replay ends. */
   private void removed(OsdId osd, Lane left, List<Write> over) {
     if (left.writes.isEmpty()) {
       lanes.remove(osd);
@@ -293,7 +297,7 @@ final class KeptWrites {
     }
   }
 
-  /** What is to be written again to an OSD that is another incarnation now. */
+  /** Returns the writes to replay to a new incarnation of an OSD. */
   synchronized List<Again> lostTo(OsdId osd, long incarnation, int most) {
     List<Again> lost = new ArrayList<>();
     Lane lane = lanes.get(osd);
@@ -306,7 +310,7 @@ final class KeptWrites {
     return lost;
   }
 
-  /** It is there again, as if it was written just now. */
+  /** Records a successful replay. The write counts as newly acknowledged. */
   void rewritten(Write w, Transfer t) {
     ended(
         w,
@@ -318,21 +322,21 @@ final class KeptWrites {
           rewritten++;
           Lane lane = lanes.get(w.osd);
           if (lane != null) {
-            lane.isMixed = true; // or was, until this one
+            lane.isMixed = true; // the next check finds out whether this was the last one
           }
         });
   }
 
-  /** It is still to be done. */
+  /** Records a failed replay that must be retried. */
   void notRewritten(Write w) {
     ended(w, () -> {});
   }
 
   /**
-   * It is not to be written again.
+   * Gives up replaying a write.
    *
-   * @param isLost somebody would need it
-   * @return whether it is the first one that the next flush tells of
+   * @param isLost whether the data is still needed
+   * @return whether this is the OSD's first loss that the next flush will report
    */
   boolean givenUp(Write w, boolean isLost) {
     boolean[] isFirst = {false};
@@ -350,7 +354,9 @@ final class KeptWrites {
     return isFirst[0];
   }
 
-  /** Whether something is lost for good of what an OSD had: who asks tells it. */
+  /**
+   * Returns and clears whether writes to an OSD are permanently lost. The caller reports the loss.
+   */
   synchronized boolean takeLoss(OsdId osd) {
     return lost.remove(osd);
   }
@@ -367,7 +373,7 @@ final class KeptWrites {
     }
   }
 
-  /** Nobody flushes the file any more. */
+  /** Releases all copies once the file will not be flushed again. */
   void close() {
     List<Write> over = new ArrayList<>();
     synchronized (this) {

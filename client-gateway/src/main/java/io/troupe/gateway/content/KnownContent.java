@@ -18,28 +18,26 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * What this client knows of the content of a file that it has open, and the cluster may not have
- * yet: how far its writes reach, when they were made, which OSDs have not synced them. It follows
- * from what it is told alone: no future, clock or I/O. Its callers come from many threads, one at a
- * time; what each read and write looks at, they get without waiting.
+ * The client's state of an open file that the cluster may not have yet: the size and time of its
+ * writes, and the OSDs that have not synced them. It has no futures, clock or I/O. Thread-safe; the
+ * fields that every read and write needs are readable without locking.
  */
 public final class KnownContent {
   private static final int SETUID_SETGID = 06000;
 
-  /** More is no difference of clocks that anybody keeps in time. */
+  /** The largest plausible skew between synchronized clocks. */
   private static final int MAX_DRIFT_SECONDS = 10;
 
   /**
-   * What a read or a write needs to know.
+   * The location and epoch to which reads and writes are addressed.
    *
-   * @param ready false where a truncate was seen of which some OSDs may not have cut yet: they
-   *     would take the write in and cut it off afterwards; or where the MRC has to say first where
-   *     the content is
+   * @param ready false if some OSDs may not have applied a known truncate yet, so that they would
+   *     accept a write and then discard it, or if the location must first be fetched from the MRC
    * @param losses see {@link #lossTold}
    */
   public record Target(XLocSet xlocs, int epoch, boolean ready, int losses) {}
 
-  /** What the MRC is to be told; see {@link io.troupe.actors.volume.VolumeCommand.ReportSize}. */
+  /** A size report for the MRC; see {@link io.troupe.actors.volume.VolumeCommand.ReportSize}. */
   record Report(
       int truncateEpoch,
       long sizeBytes,
@@ -53,13 +51,13 @@ public final class KnownContent {
   private volatile long sizeBytes;
   private volatile int truncateEpoch;
 
-  /** The newest epoch of which all OSDs are known to have cut: writes may carry it. */
+  /** The newest truncate epoch that all OSDs are known to have applied. Writes carry it. */
   private int cutEpoch;
 
-  /** What lies behind it some OSD may have still to cut. */
+  /** Some OSD may still have to truncate the data beyond this offset. */
   private volatile long certainBytes;
 
-  /** Who has the content may have forgotten this client, and left it to others. */
+  /** The data may have been migrated while the cluster did not know of this client's open. */
   private volatile boolean mayHaveMoved;
 
   private FileTime mtime;
@@ -67,19 +65,19 @@ public final class KnownContent {
   /** The time of this client's last write. Attributes with an older ctime predate its report. */
   private FileTime writtenAt = FileTime.EPOCH;
 
-  /** The newest change that the MRC has shown: what is written afterwards is newer. */
+  /** The latest ctime that the MRC has returned. Later writes get a newer time. */
   private FileTime changedAt;
 
-  /** Set-user-id or set-group-id was set when an answer of the MRC was last seen. */
+  /** Whether the MRC's last reply had the set-user-id or set-group-id bit. */
   private boolean privileged;
 
-  /** Somebody has written whose writes take privileges away, which the MRC was not told. */
+  /** A write must clear the file's privileges, and this has not been reported to the MRC. */
   private boolean clearsPrivileges;
 
   private boolean sizeUnreported;
   private boolean mtimeUnreported;
 
-  /** A report is on its way: until the MRC answers, what this client knows wins. */
+  /** A report is in flight. Until the MRC replies, the local state takes precedence. */
   private boolean reporting;
 
   private final Map<OsdId, Unsynced> unsynced = new HashMap<>();
@@ -89,13 +87,13 @@ public final class KnownContent {
   private int writesUnderWay;
   private long writesDone;
 
-  /** Where the furthest of those under way ends. */
+  /** The highest end offset of the writes in flight. */
   private long writingTo;
 
   /** There are buffered writes that no OSD has acknowledged. */
   private volatile boolean hasBufferedWrites;
 
-  /** While there are, reports go no further than this, so that the MRC has no size without data. */
+  /** Caps the reported size while writes are buffered, so that the MRC has no size without data. */
   private long reportLimitBytes = Long.MAX_VALUE;
 
   /** The largest size that the MRC has shown in this truncate epoch. */
@@ -104,7 +102,7 @@ public final class KnownContent {
   private int truncatesUnderWay;
   private int losses;
 
-  /** Made anew when any of it changes, so that each read and write gets the same one. */
+  /** Rebuilt when a component changes, so that reads and writes share one instance. */
   private volatile Target target;
 
   KnownContent(FileDescription d, Rules rules) {
@@ -151,12 +149,12 @@ public final class KnownContent {
     return sizeBytes;
   }
 
-  /** The newest of which this client knows, though some OSD may not have cut yet. */
+  /** Returns the newest known truncate epoch, which some OSD may not have applied yet. */
   int truncateEpoch() {
     return truncateEpoch;
   }
 
-  /** What was written and is not synced. */
+  /** Returns the copies of unsynced writes. */
   KeptWrites kept() {
     return kept;
   }
@@ -165,14 +163,14 @@ public final class KnownContent {
     return logged;
   }
 
-  /** Up to where reads need not wait for a cut. */
+  /** Returns the offset up to which reads need not wait for a pending truncate. */
   long certainBytes() {
     return mayHaveMoved ? 0 : certainBytes;
   }
 
   /**
-   * The cluster did not know for a while that the file is open: where its content was there may be
-   * nothing by now, not even a note of that. An MRC has to describe it before it is used.
+   * Requires a new description from the MRC before the next I/O. Called if the cluster did not know
+   * for a while that the file is open, so that its data may have been migrated without a trace.
    */
   public synchronized void mayHaveMoved() {
     mayHaveMoved = true;
@@ -252,9 +250,10 @@ public final class KnownContent {
   // ---- writes
 
   /**
-   * Before a write is sent: a sync has to reach these OSDs even if the answer never comes.
+   * Registers a write before it is sent, because a sync must reach its OSDs even if no reply comes.
    *
-   * @return whether it may be sent: not behind what a truncate under way says is written
+   * @return false if the write must wait, because it ends beyond the written size that a running
+   *     truncate has declared
    */
   synchronized boolean writeBegins(Collection<OsdId> osds, long endOffset) {
     if (truncatesUnderWay > 0
@@ -273,22 +272,26 @@ public final class KnownContent {
   }
 
   /**
-   * An OSD carried its part of a write out. It is not synced even if a flush was begun meanwhile.
+   * Records that an OSD has applied its part of a write. A flush that began earlier does not cover
+   * it.
    */
   void acknowledged(OsdId osd, long incarnation) {
     acknowledged(osd, incarnation, false);
   }
 
   /**
-   * The same.
+   * Records an acknowledged part of a write.
    *
-   * @param isKept it can be written again
+   * @param isKept whether a copy is retained for replay
    */
   void acknowledged(OsdId osd, long incarnation, boolean isKept) {
     acknowledged(osd, incarnation, isKept, isKept);
   }
 
-  /** A write that is kept, but not journaled, can be replayed only by this process. */
+  /**
+   * Records an acknowledged part of a write. Only this process can replay a copy that is not
+   * journaled.
+   */
   synchronized void acknowledged(OsdId osd, long incarnation, boolean isKept, boolean isJournaled) {
     if (!isJournaled) {
       logged.add(osd, incarnation);
@@ -299,18 +302,17 @@ public final class KnownContent {
     }
   }
 
-  /** A sync failed, or was not answered: it is still to be done. */
+  /** Marks writes as still to be synced, as after a sync that failed or timed out. */
   synchronized void unsynced(OsdId osd, Unsynced writes) {
     unsynced.merge(osd, writes, Unsynced::and);
   }
 
   /**
-   * Of each write that was begun, whatever it came to.
+   * Ends a write. Must be called for every write that was begun, whatever its outcome.
    *
-   * @param to what it was sent by
-   * @param succeeded by the answers of all OSDs
-   * @return false where it was lost all the same: a flush has told so meanwhile, and may not have
-   *     known of this one
+   * @param to the target to which it was sent
+   * @param succeeded whether all OSDs acknowledged it
+   * @return false if a flush has meanwhile reported a loss, which may include this write
    */
   synchronized boolean writeEnds(Target to, long endOffset, boolean succeeded, FileTime now) {
     boolean lost = losses != to.losses() && rules.keep(Rules.Rule.TELL_WRITES_OF_A_LOSS);
@@ -339,8 +341,8 @@ public final class KnownContent {
   }
 
   /**
-   * Clocks of MRCs differ a little, and this client follows one of them. A time that is far ahead
-   * was set by hand, or by a clock that was wrong.
+   * Returns a time after the file's last change, since the MRCs' clocks differ slightly and this
+   * client follows only one. Ignores a time far ahead, which was set manually or by a wrong clock.
    */
   private FileTime behindChanges(FileTime now) {
     return now.compareTo(changedAt) > 0 || changedAt.seconds() - now.seconds() > MAX_DRIFT_SECONDS
@@ -353,8 +355,8 @@ public final class KnownContent {
   }
 
   /**
-   * A flush tells that an OSD lost writes. A write of which that OSD had its part already and
-   * others had not was under way then: its own caller has to be told, too.
+   * Records that an OSD has lost writes. Writes in flight fail too, because that OSD may already
+   * have acknowledged a part of them.
    */
   synchronized void lossTold() {
     logged.lost(++losses);
@@ -367,19 +369,19 @@ public final class KnownContent {
   }
 
   /**
-   * A write begins that takes privileges away. What another client sets meanwhile goes with the
-   * next report.
+   * Records a write that must clear the file's privileges. The next report also clears those that
+   * another client sets meanwhile.
    *
-   * @return whether there are any, as far as it is known: then the MRC has to take them first
+   * @return whether the file is known to have privileges, which the MRC must then clear first
    */
   public synchronized boolean clearsPrivileges() {
     clearsPrivileges = true;
     return privileged;
   }
 
-  // ---- what the MRC says, and is asked for
+  // ---- MRC requests and replies
 
-  /** Takes over what is new in what the MRC says of the file. */
+  /** Merges the MRC's description of the file into this state. */
   public synchronized void described(FileDescription d) {
     reaches(d.attributes());
     if (!d.truncatePending()) {
@@ -398,7 +400,7 @@ public final class KnownContent {
     changedAt = a.ctime().compareTo(changedAt) > 0 ? a.ctime() : changedAt;
     if (a.truncateEpoch() > truncateEpoch) {
       truncateEpoch = a.truncateEpoch();
-      certainBytes = 0; // until the MRC tells more than attributes
+      certainBytes = 0; // until the MRC returns a full description
       sizeBytes = a.sizeBytes();
       confirmedBytes = sizeBytes;
       mtime = a.mtime();
@@ -408,7 +410,7 @@ public final class KnownContent {
     }
   }
 
-  /** Takes over how far the file reaches, where the MRC knows better. */
+  /** Adopts the MRC's size and truncate epoch if they are newer. */
   synchronized void reaches(Attributes a) {
     truncated(a);
     if (a.truncateEpoch() == truncateEpoch) {
@@ -435,29 +437,31 @@ public final class KnownContent {
   }
 
   /**
-   * Before a truncate is asked for: what lies behind that is cut, even where the file grows.
+   * Registers a truncate before it is sent.
    *
-   * @return up to where this client has written, or is writing
+   * @return the end of this client's completed and running writes; data beyond it is discarded even
+   *     if the file grows
    */
   public synchronized long truncateBegins() {
     truncatesUnderWay++;
     return writtenBytes();
   }
 
-  /** Whatever it came to. */
+  /** Ends a truncate, whatever its outcome. */
   public synchronized void truncateEnds() {
     truncatesUnderWay--;
   }
 
-  /** The mode is set by hand, after earlier writes. */
+  /** Records a chmod, whose privileges earlier writes must not clear. */
   public synchronized void modeIsSet() {
     clearsPrivileges = false;
   }
 
   /**
-   * Times were set by hand; they win over those of earlier writes.
+   * Records explicitly set times, which override those of earlier writes.
    *
-   * @param writes how many were done when the MRC was asked: what was written since is newer
+   * @param writes the count of completed writes when the request was sent; later writes take
+   *     precedence
    */
   public synchronized void timesSet(Attributes a, long writes) {
     changedAt = a.ctime().compareTo(changedAt) > 0 ? a.ctime() : changedAt;
@@ -467,14 +471,14 @@ public final class KnownContent {
     }
   }
 
-  // ---- what a flush takes care of
+  // ---- flushing
 
   /** Nothing is left to be flushed or reported. */
   synchronized boolean isClean() {
     return unsynced.isEmpty() && !hasBufferedWrites && !hasReport() && writesUnderWay == 0;
   }
 
-  /** The OSDs that have objects of the file, as far as it is known to reach. */
+  /** Returns the OSDs that have objects within the file's known size. */
   synchronized List<OsdId> osdsWithContent() {
     ReplicaLocation replica = xlocs.first();
     long object = replica.striping().objectSizeBytes();
@@ -501,7 +505,7 @@ public final class KnownContent {
     return reportableBytes() == sizeBytes;
   }
 
-  /** Hands over what is to be synced; writes that are answered from now on are the next flush's. */
+  /** Removes and returns the unsynced writes. Later acknowledgements belong to the next flush. */
   synchronized Map<OsdId, Unsynced> takeUnsynced() {
     Map<OsdId, Unsynced> taken = new HashMap<>(unsynced);
     unsynced.clear();
@@ -513,14 +517,14 @@ public final class KnownContent {
   }
 
   /**
-   * What the MRC may not have yet, as far as the OSDs have the data. A flush still has to report
-   * it, and one may be doing so.
+   * Returns the report that the MRC may lack, limited to the data on the OSDs. A flush must still
+   * report it, and may be doing so.
    */
   synchronized Optional<Report> toPublish() {
     return hasReport() || reporting ? Optional.of(report(false, false)) : Optional.empty();
   }
 
-  /** The same with all that a report says. */
+  /** Like {@link #toPublish}, but also includes a pending request to clear privileges. */
   synchronized Optional<Report> toHandBack() {
     return hasReport() || reporting
         ? Optional.of(report(clearsPrivileges, false))
@@ -534,9 +538,9 @@ public final class KnownContent {
   }
 
   /**
-   * The MRC has it.
+   * Records that the MRC has accepted the report for a recall.
    *
-   * @param writes how many were done before it was asked for
+   * @param writes the count of completed writes before the report was taken
    */
   synchronized Done handedBack(long writes, Optional<Report> report) {
     report.flatMap(Report::removesMark).ifPresent(mark::wasRemoved);
@@ -550,9 +554,9 @@ public final class KnownContent {
   }
 
   /**
-   * Hands it over; {@link #reported} or {@link #notReported} follows.
+   * Takes the pending report; {@link #reported} or {@link #notReported} follows.
    *
-   * @param marks the report is to set a size mark
+   * @param marks whether the report sets a size mark
    */
   synchronized Report takeReport(boolean marks) {
     Report report = report(clearsPrivileges, marks);
@@ -564,7 +568,9 @@ public final class KnownContent {
   }
 
   /**
-   * @param lease the file's delegation, with the attributes in the MRC's answer
+   * Records that the MRC has accepted a report.
+   *
+   * @param lease the file's delegation, with the attributes in the MRC's reply
    */
   synchronized void reported(Report report, SizeMark.Lease lease) {
     reporting = false;
@@ -574,7 +580,7 @@ public final class KnownContent {
     }
   }
 
-  /** It is still to be made. */
+  /** Makes a failed report pending again. */
   synchronized void notReported(Report report) {
     reporting = false;
     var unused = mark.remove();
@@ -586,8 +592,8 @@ public final class KnownContent {
   }
 
   /**
-   * The MRC's answer after it has synced all that it had: whether it has forgotten how far the file
-   * reaches, so that it is to be told again.
+   * Checks the MRC's attributes after a sync. Returns true if the MRC has lost the size, which must
+   * then be reported again.
    */
   synchronized boolean isForgottenBy(Attributes a) {
     boolean forgotten = a.truncateEpoch() == truncateEpoch && a.sizeBytes() < reportableBytes();
@@ -610,7 +616,7 @@ public final class KnownContent {
     return mark.isConfirmed() ? Optional.of(mtime) : Optional.empty();
   }
 
-  /** An OSD has synced such a write. */
+  /** Records that an OSD has synced a write that carried its sync and modification time. */
   synchronized void syncedAtOsd(int epoch, long endOffset, FileTime time) {
     if (epoch == truncateEpoch) {
       mark.synced(endOffset, time);

@@ -9,21 +9,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When the MRC was last asked how far a file reaches, or where it is. Others may have changed that
- * since, which nobody tells this client. Thread-safe.
+ * Tracks when a file's size or location was last fetched from the MRC. Other clients may have
+ * changed it since, without a notification. Thread-safe.
  */
 final class LastLook {
-  /** Who writes tells the MRC once a second: to ask more often would bring nothing new. */
+  /** Writers report to the MRC once a second, so more frequent refreshes would gain nothing. */
   static final Duration OLD = Duration.ofSeconds(1);
 
-  /** Whose answer all want who come before it. */
+  /** A request whose reply is shared by all callers that arrive while it is in flight. */
   record Question(long askedNanos, CompletableFuture<Result<Done>> answer) {}
 
   private volatile long seenNanos;
   private boolean wasDue;
   private @Nullable Question underWay;
 
-  /** The MRC has told how far the file reaches, when it was asked then or later. */
+  /** Records the MRC's reply to a request that was sent at that time or later. */
   void seen(long askedNanos) {
     seenNanos = askedNanos;
   }
@@ -42,7 +42,7 @@ final class LastLook {
     return nowNanos - seenNanos > OLD.toNanos();
   }
 
-  /** Asks, unless somebody has asked who has no answer yet. */
+  /** Sends a request, or returns the one in flight. */
   Question ask(long nowNanos, Supplier<CompletionStage<Result<Done>>> ask) {
     CompletableFuture<Done> begin = new CompletableFuture<>();
     Question mine;

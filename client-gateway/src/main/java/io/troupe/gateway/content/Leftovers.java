@@ -15,33 +15,34 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * What closes have left to OSDs to have on their disks soon, until it is known to be there; and the
- * files of which an OSD's machine has lost some of it, until somebody is told. Thread-safe; no I/O.
+ * Tracks the background syncs that closes did not wait for, until the data is known to be durable.
+ * Also remembers the files that lost such data in a reboot of an OSD's machine, until the loss is
+ * reported. Thread-safe; no I/O.
  */
 final class Leftovers {
-  /** The oldest ones are forgotten, and their next fsync tells nothing. */
+  /** Beyond this number the oldest losses are dropped, and their next fsync reports no error. */
   static final int MAX_LOST = 10_000;
 
   /**
-   * One file's on one OSD.
+   * The pending sync of one file on one OSD.
    *
-   * @param boot of the machine that took it over
-   * @param number another one for each time
-   * @param logId of its entry in the {@link UnsyncedLog}
+   * @param boot the boot id of the machine that accepted the data
+   * @param number unique for each pending sync
+   * @param logId the id of its entry in the {@link UnsyncedLog}
    */
   record Left(long boot, long number, int logId) {}
 
   /**
-   * An OSD is to sync.
+   * A sync to send to an OSD.
    *
-   * @param file stands for all: an OSD syncs the log of all of them
-   * @param files of which {@link #synced} is to hear then
+   * @param file the file to address; the OSD syncs the log that all files share
+   * @param files the pending syncs to pass to {@link #synced} afterwards
    */
   record Question(OsdId osd, FileId file, Map<FileId, Left> files) {}
 
   private final Map<OsdId, Map<FileId, Left>> waiting = new HashMap<>();
 
-  /** With the ids of their log entries, oldest first. */
+  /** The files with unreported losses and the ids of their log entries, oldest first. */
   private final LinkedHashMap<FileId, Integer> lost = new LinkedHashMap<>();
 
   /** Log entries of the previous process, by inode and id, until their files are reopened. */
@@ -85,7 +86,7 @@ final class Leftovers {
     }
   }
 
-  /** An OSD has taken over what was written to the file. */
+  /** Records that an OSD will sync the file's writes in the background. */
   synchronized void add(FileId file, OsdId osd, long boot) {
     Left left = new Left(boot, number++, log.add(new UnsyncedLog.Syncing(file.inode(), osd, boot)));
     Left before = waiting.computeIfAbsent(osd, o -> new HashMap<>()).put(file, left);
@@ -98,8 +99,8 @@ final class Leftovers {
   }
 
   /**
-   * A set of OSDs takes over only what a majority has on disk. Another member may answer the next
-   * time, and its machine says nothing of the one before.
+   * A replica set acknowledges only data that a majority has on disk. Its boot id is irrelevant,
+   * because another member may send the next reply.
    */
   private static boolean isLost(OsdId osd, Left left, long boot) {
     return !osd.isSet() && left.boot() != boot;
@@ -110,8 +111,8 @@ final class Leftovers {
   }
 
   /**
-   * By which all of it comes to the disks. It is the last file each time, so that another is asked
-   * for the next time when its replica is broken.
+   * Returns one request per OSD, covering all pending syncs. Each addresses the newest file, so
+   * that one broken replica does not block later attempts.
    */
   synchronized List<Question> questions() {
     List<Question> questions = new ArrayList<>(waiting.size());
@@ -126,7 +127,7 @@ final class Leftovers {
     return questions;
   }
 
-  /** The same of one file alone. */
+  /** Returns the requests for one file's pending syncs. */
   synchronized List<Question> questions(FileId file) {
     List<Question> questions = new ArrayList<>();
     waiting.forEach(
@@ -140,16 +141,16 @@ final class Leftovers {
   }
 
   /**
-   * An OSD has synced all that it had when it was asked.
+   * Records that an OSD has synced everything that preceded the request.
    *
-   * @param asked what a {@link Question} had, or {@link #of}
-   * @param boot of its machine now
-   * @return how many files have lost something
+   * @param asked the files of a {@link Question}, or the result of {@link #of}
+   * @param boot the current boot id of the OSD's machine
+   * @return the number of files that have lost data
    */
   synchronized int synced(OsdId osd, Map<FileId, Left> asked, long boot) {
     Map<FileId, Left> files = waiting.get(osd);
     if (files == null) {
-      return 0; // others have asked, too
+      return 0; // a concurrent sync has covered them
     }
     int missing = 0;
     for (Map.Entry<FileId, Left> e : asked.entrySet()) {
@@ -167,7 +168,7 @@ final class Leftovers {
     return missing;
   }
 
-  /** Of a file that an fsync asks the OSD to sync; none where nothing was left to it. */
+  /** Returns the file's pending sync on the OSD, if there is one. */
   synchronized Map<FileId, Left> of(FileId file, OsdId osd) {
     Left left = waiting.getOrDefault(osd, Map.of()).get(file);
     return left == null ? Map.of() : Map.of(file, left);
@@ -185,12 +186,12 @@ final class Leftovers {
     return lost.containsKey(file);
   }
 
-  /** Whether there are files of which something is lost and nobody was told. */
+  /** Whether any file has an unreported loss. */
   synchronized boolean hasLosses() {
     return !lost.isEmpty();
   }
 
-  /** Whether something of the file is lost and nobody was told: who asks tells it. */
+  /** Returns and clears whether the file has an unreported loss. The caller reports it. */
   synchronized boolean takeLoss(FileId file) {
     Integer logId = lost.remove(file);
     if (logId != null) {

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A file that this client has open, by however many handles. Thread-safe. */
+/** The state that all of this client's handles of a file share. Thread-safe. */
 public final class OpenInode {
   private final FileId file;
   private final KnownContent content;
@@ -22,10 +22,10 @@ public final class OpenInode {
   private final HeldVoucher voucher;
   private final LastLook lastLook = new LastLook();
 
-  /** Of where the content is, which attributes do not tell. */
+  /** Throttles fetches of the data's location, which attributes do not include. */
   private final LastLook lastSearch = new LastLook();
 
-  /** Of the background questions of write-back. */
+  /** Throttles the background requests of write-back. */
   private final LastLook lastRefresh = new LastLook();
 
   private final Leftovers leftovers;
@@ -36,7 +36,7 @@ public final class OpenInode {
   private boolean hasBypassedJournal;
   private int handles;
 
-  /** When the last handle went. */
+  /** When the last handle was released. */
   private @Nullable Instant releasedAt;
 
   OpenInode(
@@ -139,7 +139,7 @@ public final class OpenInode {
         });
   }
 
-  /** Gives up the writes that no OSD has yet. The next close or fsync reports the cause. */
+  /** Discards the writes that no OSD has yet. The next close or fsync reports the cause. */
   public void discardBufferedWrites(Result.Failed<?> cause) {
     if (content.hasBufferedWrites()) {
       content.lossTold(); // also for writes in flight, which the sender drops without an error
@@ -148,7 +148,7 @@ public final class OpenInode {
     }
   }
 
-  /** The data changes without a buffered write. */
+  /** Records that the file's data changes without a buffered write. */
   public void bypassJournal() {
     synchronized (this) {
       hasBypassedJournal = true;
@@ -188,7 +188,7 @@ public final class OpenInode {
     }
   }
 
-  /** When the last handle went; empty while there is one. */
+  /** Returns when the last handle was released; empty while one is open. */
   public synchronized Optional<Instant> releasedAt() {
     return Optional.ofNullable(releasedAt);
   }
@@ -198,7 +198,7 @@ public final class OpenInode {
     return !content.kept().isEmpty();
   }
 
-  /** Whether a sync is to cover them though nobody asks for it; to be asked now and then. */
+  /** Whether the uncommitted writes are due for a background sync. To be called periodically. */
   public boolean isSyncDue(Instant now) {
     return content.kept().isDue(now);
   }
@@ -213,7 +213,7 @@ public final class OpenInode {
     content.lossTold();
   }
 
-  /** Nobody has it open any more, nor flushes it. */
+  /** Releases the state once the file is neither open nor being flushed. */
   public void forget() {
     content.kept().close();
     bypassJournal();
@@ -223,7 +223,7 @@ public final class OpenInode {
     content.logged().clear();
   }
 
-  /** How often OSDs have lost writes to it. */
+  /** Returns how often OSDs have lost writes to this file. */
   public int losses() {
     return content.losses();
   }
@@ -250,7 +250,7 @@ public final class OpenInode {
             : result);
   }
 
-  /** A program has received an error for so many {@link #losses}. */
+  /** Records that a program has received an error for that number of {@link #losses}. */
   public void lossesReported(int losses, boolean toAllHandles) {
     content.logged().reported(losses, toAllHandles);
   }

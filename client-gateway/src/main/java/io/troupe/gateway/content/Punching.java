@@ -7,17 +7,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Lets ranges of files read as zeros, without space where they cover whole blocks. An OSD takes it
- * for a write of zeros: it has its place among other writes, is synced, and made again as they are.
+ * Zeroes ranges of files, and frees the blocks that they cover completely. An OSD treats a punch as
+ * a write of zeros, which is ordered, synced and replayed like any other.
  */
 public record Punching(FileContent content, Flush flush, FileSpace space) {
-  /**
-   * So much is under way at a time. In what is longer than that holes are looked for, and passed
-   * over.
-   */
+  /** The number of bytes punched at a time. In a longer range, existing holes are skipped. */
   private static final long STRETCH_BYTES = 64L << 20;
 
-  /** As far as the file reaches, and it stays as long as it is. */
+  /** Punches the part of the range that lies within the file. The size does not change. */
   public CompletionStage<Result<Done>> punch(OpenInode open, long offset, long end) {
     return content
         .lookBehind(open, end)
@@ -33,17 +30,18 @@ public record Punching(FileContent content, Flush flush, FileSpace space) {
   }
 
   private CompletionStage<Result<Done>> next(OpenInode open, long offset, long end) {
-    // What an OSD has lost is no hole; and what is kept until a sync has a bound.
+    // Sync first: a lost write must not pass for a hole, and the space for uncommitted writes is
+    // bounded.
     return flush
         .of(open, Flushing.CLOSE)
         .thenComposeAsync(
             synced ->
                 synced instanceof Result.Ok<Done>
                     ? content(open, offset, end)
-                    : stretch(open, offset, end)); // what is still to be written is no hole, either
+                    : stretch(open, offset, end)); // data that awaits a replay is no hole either
   }
 
-  /** From the next content on, if there is any. */
+  /** Continues at the next data, if there is any. */
   private CompletionStage<Result<Done>> content(OpenInode open, long offset, long end) {
     return space
         .seek(open, offset, false)

@@ -23,32 +23,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps what is written until a sync has covered it, and writes it again where an OSD has begun
- * anew before that. Which of it is still missing, and what is newer, the OSD knows ({@code
- * osd.replica.Ranks}). Thread-safe.
+ * Retains writes until a sync covers them, and replays them if an OSD restarts before that. The OSD
+ * decides by their sequence numbers (ranks) which are missing and which are superseded.
+ * Thread-safe.
  */
 public final class Rewrites {
   private static final Logger LOG = LoggerFactory.getLogger(Rewrites.class);
 
-  /** Under way at a time, of one file to one OSD. */
+  /** The limit of concurrent replays for one file and OSD. */
   private static final int AT_ONCE = 64;
 
-  /** Whoever asks again is told the same; EAGAIN by an OSD that has not got the file any more. */
+  /** Errors that a retry would repeat. EAGAIN comes from an OSD that no longer has the file. */
   private static final Set<Errno> IS_OVER = EnumSet.of(Errno.EEXIST, Errno.ESTALE, Errno.EAGAIN);
 
-  /** Not of the file: whoever opens it anew has other writes. */
+  /** Keyed by the writes instead of the file, because a reopened file has different writes. */
   private record Key(KeptWrites of, OsdId osd) {}
 
   private final StripedIo io;
   private final KeptMemory memory;
   private final Map<Key, CompletableFuture<Result<Long>>> underWay = new ConcurrentHashMap<>();
 
-  /** That take nothing again, by what they have answered last: what they get need not be copied. */
+  /** OSDs whose last reply showed that they accept no replays. Writes to them are not copied. */
   private final Set<OsdId> withoutRanks = ConcurrentHashMap.newKeySet();
 
   private volatile Optional<WriteJournal> journal = Optional.empty();
 
-  /** For all files of a volume. */
+  /** Creates the replayer for all files of a volume. */
   public Rewrites(StripedIo io, KeptMemory memory) {
     this.io = io;
     this.memory = memory;
@@ -59,12 +59,12 @@ public final class Rewrites {
     journal = Optional.of(durable);
   }
 
-  /** Begins a write when there is room for so many bytes. */
+  /** Starts a write as soon as that many bytes fit into the memory budget. */
   void begin(OpenInode open, int lengthBytes, Runnable write) {
     memory.whenRoom(open.content().kept(), lengthBytes, write);
   }
 
-  /** To be told of the parts of an attempt to write; see {@link KeptWrites#failed}. */
+  /** Returns the observer for the parts of one write attempt; see {@link KeptWrites#failed}. */
   StripedIo.Parts writes(OpenInode open) {
     return new Writes(open);
   }
@@ -122,7 +122,7 @@ public final class Rewrites {
     }
   }
 
-  /** Who appends may only have been told the place. */
+  /** Returns false for an append to which the OSD has only replied with another offset. */
   private static boolean isWritten(ObjectRequest r, Transfer t) {
     return r.append()
         .map(
@@ -132,20 +132,22 @@ public final class Rewrites {
         .orElse(true);
   }
 
-  /** To be told of the parts of a read. */
+  /** Returns the observer for the parts of one read. */
   Reads reads(OpenInode open) {
     return new Reads(open);
   }
 
-  /** Who has answered a read, and does not have all that was written. */
+  /** Detects OSDs that serve a read while they lack some of this client's writes. */
   final class Reads implements StripedIo.Parts {
     private final OpenInode open;
     private final Map<OsdId, Long> behind = new ConcurrentHashMap<>(0);
 
-    /** What was sent before one of them was done may have missed it. */
+    /**
+     * The replay count when the read began. The read may have missed replays that completed later.
+     */
     private final long rewritten;
 
-    /** The newest that an OSD knows of. */
+    /** The newest truncate epoch in the OSDs' replies. */
     private final AtomicInteger truncateEpoch = new AtomicInteger();
 
     private Reads(OpenInode open) {
@@ -170,14 +172,14 @@ public final class Rewrites {
       return truncateEpoch.get();
     }
 
-    /** Whether nothing has to be written again. */
+    /** Whether the read has missed no lost write. */
     boolean isWhole() {
       return behind.isEmpty() && open.content().kept().rewritten() == rewritten;
     }
 
     /**
-     * Whether it is to be read again, since what was missing is there now. What is lost for good is
-     * told by the next flush.
+     * Replays the missing writes, and completes with whether the read must be repeated. The next
+     * flush reports any permanent loss.
      */
     CompletionStage<Result<Boolean>> makeUp() {
       CompletionStage<Result<Boolean>> all =
@@ -194,11 +196,11 @@ public final class Rewrites {
   }
 
   /**
-   * Writes again what an OSD has lost.
+   * Replays the writes that an OSD has lost.
    *
-   * @param incarnation that it is now
-   * @return the incarnation that has all of it; EEXIST where some is lost for good; another failure
-   *     where it is still to be done
+   * @param incarnation the OSD's current incarnation
+   * @return the incarnation that has all writes; EEXIST if some are permanently lost; another
+   *     failure if the replay must be retried
    */
   CompletionStage<Result<Long>> make(OpenInode open, OsdId osd, long incarnation) {
     Key key = new Key(open.content().kept(), osd);
@@ -218,11 +220,11 @@ public final class Rewrites {
   }
 
   /**
-   * What writes have come to.
+   * The combined outcome of replayed writes.
    *
-   * @param incarnation of the last answer
-   * @param lost one that is lost for good: it keeps no other one from being made again
-   * @param failed one that is still to be made
+   * @param incarnation the incarnation in the last reply
+   * @param lost a permanent failure, which does not stop the replay of other writes
+   * @param failed a failure that must be retried
    */
   private record Made(
       long incarnation, Optional<Result<Long>> lost, Optional<Result<Long>> failed) {
@@ -240,7 +242,7 @@ public final class Rewrites {
     }
   }
 
-  /** And what is left after these, until it is all in one incarnation. */
+  /** Replays batch after batch, until one incarnation has all writes. */
   private CompletionStage<Result<Long>> some(OpenInode open, OsdId osd, Made before, long count) {
     List<KeptWrites.Again> lost =
         before.failed().isPresent()
@@ -275,7 +277,7 @@ public final class Rewrites {
             return Result.ok(t.incarnation());
           }
           if (result instanceof Result.Failed<Transfer> f && IS_OVER.contains(f.errno())) {
-            boolean isLost = f.errno() != Errno.ESTALE; // of a deleted file nobody needs it
+            boolean isLost = f.errno() != Errno.ESTALE; // the data of a deleted file is not needed
             if (isLost) { // the next flush counts this loss
               open.content().logged().lost(open.losses() + 1);
             }

@@ -3,29 +3,34 @@ package io.troupe.gateway.content;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** What the promise of a flush rests on. Only tests leave a rule out, to see it missed. */
+/** The safety rules of flushing. Only tests disable a rule, to check that they detect the fault. */
 public record Rules(Set<Rule> kept) {
-  /** One of them. */
+  /** A rule that tests can disable. */
   public enum Rule {
-    /** A sync by another incarnation than that of the writes has not made them durable. */
+    /** A sync makes writes durable only if the incarnation that acknowledged them performs it. */
     COMPARE_INCARNATIONS,
-    /** What an OSD did not sync is still to be synced. */
+    /** Writes stay unsynced after a failed sync. */
     SYNC_AGAIN,
-    /** A write that was under way when a loss was told may be a part of it. */
+    /** A write that is in flight when a loss is reported fails too. */
     TELL_WRITES_OF_A_LOSS,
-    /** A write counts for the size of the file only with the epoch that it was made in. */
+    /** A write extends the file only within its own truncate epoch. */
     COUNT_WRITES_OF_THEIR_EPOCH,
-    /** What lies behind all that was written waits for a truncate that says so. */
+    /**
+     * A write beyond the written size that a running truncate has declared waits for that truncate.
+     */
     WAIT_FOR_TRUNCATE,
-    /** What the MRC was not told is still to be told. */
+    /** A failed size report is repeated. */
     REPORT_AGAIN,
-    /** Who asks for a flush while one is under way gets another one. */
+    /** A flush that is requested during another one runs afterwards. */
     FLUSH_IN_TURN,
-    /** Where closes leave it to OSDs to sync, an fsync asks those that others wrote to, too. */
+    /**
+     * An fsync also syncs the OSDs that other clients wrote to, since their closes may not have
+     * waited.
+     */
     SYNC_FOR_OTHERS,
-    /** What was written again is to be synced once more. */
+    /** Replayed writes are synced again. */
     SYNC_REWRITES,
-    /** And tells what an OSD has lost of what a close left to it. */
+    /** An fsync reports the loss of data whose sync an earlier close did not wait for. */
     REMEMBER_WHAT_IS_LEFT,
     /** After a takeover, an fsync also checks the writes that were not in the journal. */
     LOG_UNSYNCED_WRITES

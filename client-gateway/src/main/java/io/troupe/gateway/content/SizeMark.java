@@ -35,7 +35,7 @@ final class SizeMark {
   /** An fsync has relied on it since the last report. */
   private boolean isUsed;
 
-  // What the MRC would recover.
+  // The size and time that the MRC would recover.
   private long durableBytes;
   private FileTime durableMtime = FileTime.EPOCH;
 

@@ -3,11 +3,11 @@ package io.troupe.gateway.content;
 import java.util.OptionalLong;
 
 /**
- * What this client knows of its writes to one OSD that no sync has covered yet.
+ * Summarizes this client's writes to one OSD that no sync has covered yet.
  *
- * @param incarnation by which the OSD acknowledged them; absent while none is acknowledged
- * @param lost some were acknowledged by one incarnation and some by another: the former are gone
- * @param kept all that are acknowledged can be written again
+ * @param incarnation the OSD incarnation that acknowledged them; absent if none is acknowledged
+ * @param lost whether different incarnations acknowledged them, so that the earlier writes are lost
+ * @param kept whether all acknowledged writes can be replayed
  */
 record Unsynced(OptionalLong incarnation, boolean lost, boolean kept) {
   static final Unsynced UNANSWERED = new Unsynced(OptionalLong.empty(), false, true);
@@ -24,12 +24,11 @@ record Unsynced(OptionalLong incarnation, boolean lost, boolean kept) {
     return incarnation.isPresent() && incarnation.getAsLong() == other;
   }
 
-  /** Somebody was told of all that cannot be written again. */
+  /** Returns the state after the loss of all unreplayable writes was reported. */
   Unsynced told() {
     return new Unsynced(incarnation, lost, true);
   }
 
-  /** Of both. */
   Unsynced and(Unsynced other) {
     boolean allKept = kept && other.kept;
     if (incarnation.isEmpty()) {

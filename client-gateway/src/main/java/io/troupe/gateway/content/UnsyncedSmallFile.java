@@ -7,14 +7,14 @@ import java.util.List;
 
 /**
  * Decides whether the journal has all unsynced writes of a small file, so that its close need not
- * wait for the OSDs. An OSD in the client's own process gives no ranks, so {@link KeptWrites} does
- * not take its writes; they stay here until a sync, and the next mount sends them again in order.
- * Not thread-safe.
+ * wait for the OSDs. An OSD in the client's own process assigns no write sequence numbers (ranks),
+ * so {@link KeptWrites} does not retain its writes. They stay here until a sync, and the next mount
+ * resends them in order. Not thread-safe.
  */
 final class UnsyncedSmallFile {
   static final int MAX_FILE_BYTES = 64 << 10;
 
-  /** For a small file that is overwritten again and again. */
+  /** Bounds the copies of a small file that is overwritten repeatedly. */
   private static final int MAX_WRITES = 16;
 
   private record Write(long number, OsdId osd, KeptMemory.Copy copy) {}

@@ -19,13 +19,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Asks for vouchers before files of a volume with quotas grow, and returns what is left of them.
+ * Requests vouchers before files of a volume with quotas grow, and returns the unused quota.
  *
- * @param backlogs issue vouchers without a round trip, for files whose changes are deferred
+ * @param backlogs issues vouchers without a round trip, for files whose changes are buffered
  */
 public record Vouching(
     BooleanSupplier hasQuotas, Mrc mrc, Timer timer, Optional<Backlogs> backlogs) {
-  /** Others return what they have to spare within two seconds. */
+  /** Other writers return their spare quota within two seconds. */
   private static final Duration PATIENCE = Duration.ofSeconds(4);
 
   private static final Duration PAUSE = Duration.ofMillis(100);
@@ -34,14 +34,16 @@ public record Vouching(
     this(hasQuotas, mrc, timer, Optional.empty());
   }
 
-  /** Whether a write may reach so far without a question. */
+  /** Whether a write may end at that offset without a larger voucher. */
   boolean admits(OpenInode open, int truncateEpoch, long end) {
     return !hasQuotas.getAsBoolean()
         || end <= open.content().sizeBytes()
         || open.voucher().admits(truncateEpoch, end);
   }
 
-  /** Then {@link #admits} is to be asked again; EDQUOT. */
+  /**
+   * Requests a larger voucher, or fails with EDQUOT. The caller then checks {@link #admits} again.
+   */
   CompletionStage<Result<Done>> extend(OpenInode open, int truncateEpoch, long end) {
     return whileBusy(
         timer.awakeNanos() + PATIENCE.toNanos(),
@@ -106,7 +108,7 @@ public record Vouching(
     return backlogs.map(attempt).orElseGet(() -> CompletableFuture.completedFuture(false));
   }
 
-  /** After all deferred changes, since removals among them free quota. */
+  /** Sends the request after all buffered changes, since removals among them free quota. */
   private CompletionStage<Result<Voucher>> ask(FileId file, HeldVoucher.Wish wish) {
     return mrc.across()
         .ask(
@@ -114,7 +116,9 @@ public record Vouching(
             r -> new VolumeCommand.Vouch(wish.writer(), wish.reachBytes(), wish.spareBytes(), r));
   }
 
-  /** Called every second or so, and when a file is closed. Nobody waits for it. */
+  /**
+   * Returns unused quota in the background. Called about once a second, and when a file is closed.
+   */
   public void giveBack(OpenInode open, boolean isClosed) {
     open.voucher().giveBack(timer.nanos(), isClosed).ifPresent(wish -> giveBack(open.file(), wish));
   }

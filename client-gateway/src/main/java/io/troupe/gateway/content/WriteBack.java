@@ -58,9 +58,10 @@ public final class WriteBack {
   private volatile boolean hasEnded;
 
   /**
-   * Creates one that buffers nothing before it has a journal.
+   * Creates an instance that buffers nothing until it has a journal.
    *
-   * @param hasAmpleSpace false for an OSD that may soon be full: then the write itself gets ENOSPC
+   * @param hasAmpleSpace false for an OSD that may soon be full, so that the write itself gets
+   *     ENOSPC
    */
   public WriteBack(
       FileContent content,
@@ -78,7 +79,7 @@ public final class WriteBack {
   /**
    * Keeps unsynced writes in a journal file from now on.
    *
-   * @param buffers false if every write waits for its OSDs all the same
+   * @param buffers false if every write must still wait for its OSDs
    */
   public void useJournal(Supplier<Optional<JournalFile>> file, boolean buffers) {
     journal = memory.journalIn(file);
@@ -138,7 +139,7 @@ public final class WriteBack {
       if (!bufferOrWait(write, mayAskForVoucher)) {
         write.follow(writeThrough(write.open(), write.offset(), write.source()));
       }
-    } catch (RuntimeException e) { // on the thread of an answer, nobody else would tell the caller
+    } catch (RuntimeException e) { // on a reply's thread, the exception would not reach the caller
       write.done().completeExceptionally(e);
     }
   }
@@ -278,7 +279,7 @@ public final class WriteBack {
 
   // ---- for the senders
 
-  /** Lets writers that wait for a window look again: their file may no longer be exclusive. */
+  /** Retries the writes that wait for a window, because their file may no longer be exclusive. */
   void wakeWriters() {
     List<WriteWindow> all;
     synchronized (windows) {
@@ -300,7 +301,9 @@ public final class WriteBack {
             : leases.aloneSince(inode) != 0);
   }
 
-  /** Reports what the MRC has shown, which changes nothing but recalls the file from all others. */
+  /**
+   * Reports the MRC's own values back to it, which only recalls the file from all other clients.
+   */
   CompletionStage<Result<Done>> becomeSoleWriter(FileId file, Attributes shown) {
     CompletionStage<Result<Attributes>> reported =
         content

@@ -16,9 +16,14 @@ public enum WriteBackRule {
   DRAIN_BEFORE_RECALL,
   /** The MRC receives the name and size of a new file after the OSDs have its data. */
   DATA_BEFORE_NAME,
-  /** No OSD begins a buffered write after the end of the term under which it was accepted. */
+  /**
+   * No OSD begins a buffered write after the end of the delegation lease under which it was
+   * accepted.
+   */
   DEADLINE_WITHIN_TERM,
-  /** After the loss of a term, buffered writes are sent only if the file is unchanged. */
+  /**
+   * After the loss of a delegation lease, buffered writes are sent only if the file is unchanged.
+   */
   VERIFY_AFTER_LOST_TERM,
   /** A new process sends the writes in the journal of a dead one. */
   RECOVER_JOURNAL

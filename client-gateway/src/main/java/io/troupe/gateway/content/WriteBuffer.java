@@ -39,7 +39,7 @@ final class WriteBuffer {
     /** The next attempt asks the OSD for a sync. */
     boolean carriesSync;
 
-    /** It was in flight when the buffer was discarded, and is not sent again. */
+    /** The extent was in flight when the buffer was discarded, and is not resent. */
     boolean isDiscarded;
 
     Extent(KeptMemory.Copy copy, WriteWindow window, long sequence, long offset, long sizeBefore) {
@@ -90,7 +90,7 @@ final class WriteBuffer {
     return all.isEmpty() ? Optional.empty() : Optional.of(all.first());
   }
 
-  /** Keeps the next process from sending the extents on the strength of their term. */
+  /** Prevents the next process from sending the extents under their delegation lease. */
   void revokeTerms() {
     all.forEach(extent -> extent.copy.entry().setTerm(0));
   }

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * nothing. Thread-safe.
  */
 public final class WriteRecovery {
-  /** The take-over of a mount must not wait long for an unreachable OSD. */
+  /** The takeover of a mount must not wait long for an unreachable OSD. */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
   /**
@@ -70,9 +70,10 @@ public final class WriteRecovery {
   }
 
   /**
-   * A term of the dead process, which the MRC has just confirmed until that time.
+   * A delegation lease of the dead process, which the MRC has just confirmed until {@code
+   * endNanos}.
    *
-   * @param recallsAll a restarted Volume waits for the process, so the term continues its last one
+   * @param recallsAll a restarted Volume waits for the process, so the lease continues its last one
    */
   public record DeadTerm(long holder, long number, boolean recallsAll, long endNanos) {
     private boolean protects(JournalEntry entry) {
@@ -123,8 +124,8 @@ public final class WriteRecovery {
 
   /**
    * Sends the writes to a file that no other client can have seen without them: the MRC does not
-   * know the file, or still keeps it for the dead process. To be called before that process's
-   * backlog is flushed and its term is ended. The first failure leaves the rest to {@link #adopt}.
+   * know the file, or still reserves it for the dead process. To be called before that process's
+   * backlog is flushed and its lease is ended. The first failure leaves the rest to {@link #adopt}.
    */
   public CompletionStage<?> sendProtected(long inode, Optional<DeadTerm> term) {
     List<JournalEntry> entries = unsent(inode);
@@ -145,7 +146,7 @@ public final class WriteRecovery {
     return sent;
   }
 
-  /** A request may take twice its patience. */
+  /** Returns half of the lease's remaining time, because a request may take twice its timeout. */
   private Duration patience(JournalEntry entry, Optional<DeadTerm> term) {
     return term.filter(t -> t.protects(entry))
         .map(t -> Duration.ofNanos((t.endNanos() - writeBack.nanos()) / 2))
@@ -177,7 +178,7 @@ public final class WriteRecovery {
     return true;
   }
 
-  /** Limits a size that the dead process has noted to the data that the OSDs have. */
+  /** Limits a size that the dead process has recorded to the data that the OSDs have. */
   public long sentBytes(long inode, long notedBytes) {
     return unsent(inode).stream()
         .mapToLong(JournalEntry::sizeBeforeBytes)

@@ -26,13 +26,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The write-back state of one open file: puts writes into the journal, sends them to the OSDs, and
- * tells waiters when they have arrived. Thread-safe.
+ * notifies waiters when they have arrived. Thread-safe.
  *
- * <p>No OSD begins a write after the end of the term, when the MRC may give the file to another
- * client. If the tenure ends, or an OSD refuses the truncate epoch or location, the writes are
- * <i>suspended</i>. They resume when this client is the sole writer and sole opener again, and the
- * MRC shows no change after the last of them; otherwise they are discarded, and the next call
- * fails.
+ * <p>No OSD begins a write after the delegation lease expires, when the MRC may give the file to
+ * another client. If the lease generation ends, or an OSD refuses the truncate epoch or location,
+ * the writes are <i>suspended</i>. They resume when this client is the sole writer and sole opener
+ * again, and the MRC shows no change after the last of them; otherwise they are discarded, and the
+ * next call fails.
  *
  * <p>Events change the state under the monitor and then call {@link #pump}, which does the I/O and
  * completes the futures outside of it.
@@ -41,15 +41,15 @@ final class WriteSender {
   private static final Logger LOG = LoggerFactory.getLogger(WriteSender.class);
   private static final Result<Done> OK = Result.ok(Done.DONE);
 
-  /** The tenure of a client without delegations that sends the journal of a dead mount. */
+  /**
+   * The lease generation of a client without delegations that sends the journal of a dead mount.
+   */
   private static final long NO_TENURE = 0;
 
-  /**
-   * For writes that no term limits. A request may take twice this: in the queue, and at the OSD.
-   */
+  /** The timeout of writes that no lease limits. It applies twice: in the queue, and at the OSD. */
   private static final Duration UNFENCED_PATIENCE = Duration.ofSeconds(5);
 
-  /** With less of the term left, a write waits for the renewal. */
+  /** With less of the lease left, a write waits for the renewal. */
   private static final long MIN_TERM_NANOS = Duration.ofMillis(100).toNanos();
 
   /** A write that times out is halved down to this, so that a slow link meets the deadline. */
@@ -72,7 +72,7 @@ final class WriteSender {
   private final UnsyncedSmallFile smallFile = new UnsyncedSmallFile();
   private final List<Barrier> barriers = new ArrayList<>(0);
 
-  /** Under which the buffered writes may be sent. */
+  /** The lease generation in which the buffered writes may be sent. */
   private long tenure;
 
   /** A close or an fsync may report this size although some of the data is still buffered. */
@@ -85,7 +85,7 @@ final class WriteSender {
   /** Why writes were discarded, until a call has reported it. */
   private volatile Optional<Result.Failed<Done>> error = Optional.empty();
 
-  /** Tells the next process of that error. */
+  /** A journal entry that passes {@link #error} on to the next process. */
   private Optional<KeptMemory.Copy> lossMarker = Optional.empty();
 
   WriteSender(WriteBack shared, OpenInode open) {
@@ -283,7 +283,7 @@ final class WriteSender {
     content.lossTold();
   }
 
-  /** Gives up all buffered writes; without a cause, because the file is deleted. */
+  /** Discards all buffered writes. The cause is empty if the file was deleted. */
   synchronized void discard(Optional<Result.Failed<?>> cause) {
     buffer
         .oldest()
@@ -405,7 +405,7 @@ final class WriteSender {
     MemorySegment data = extent.copy.entry().data();
     long decidedNanos = shared.nanos();
     return () -> {
-      // The thread may have been stopped since the term was read.
+      // The thread may have been stopped since the lease was read.
       Duration left = patience.minusNanos((shared.nanos() - decidedNanos) / 2);
       Flush.ask(
           () ->
@@ -478,7 +478,8 @@ final class WriteSender {
         failed(isThere, failure.detail());
         return mayHaveMoved;
       }
-      case EAGAIN, ESTALE -> { // truncated, moved or deleted: only the MRC can tell
+      case EAGAIN, ESTALE -> {
+        // only the MRC knows whether the file was truncated, migrated or deleted
         extent.isUnpublished = false;
         extent.copy.entry().setState(JournalEntry.State.BUFFERED);
         isSuspended = true;
@@ -492,7 +493,7 @@ final class WriteSender {
     return false;
   }
 
-  /** Pauses before the next attempt, or gives the writes up. */
+  /** Pauses before the next attempt, or discards the writes after the timeout. */
   private void failed(boolean isPeerThere, String detail) {
     if (!backoff.failed(isPeerThere)) {
       discard(Optional.of(new Result.Failed<>(Errno.EIO, detail)));
@@ -512,7 +513,7 @@ final class WriteSender {
       Optional<Result<Done>> outcome = outcome(barrier);
       if (outcome.isPresent()) {
         i.remove();
-        // The recall is answered all the same, and other clients may then use the file.
+        // The recall is answered even if the drain failed, and other clients may then use the file.
         isSuspended |=
             barrier.reason() == Drain.RECALL && outcome.get() instanceof Result.Failed<Done>;
         if (barrier.reason() == Drain.RECALL && isSuspended) {

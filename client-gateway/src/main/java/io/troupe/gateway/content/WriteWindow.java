@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Limits the buffered data that one OSD has not acknowledged to what it takes in a fraction of a
- * term, by the measured rate, so that a recall can be answered in time. Thread-safe; no I/O, no
- * clock.
+ * Limits the buffered data that one OSD has not acknowledged to the amount that it accepts in a
+ * fraction of a delegation lease, at the measured rate, so that a recall can be answered in time.
+ * Thread-safe; no I/O, no clock.
  */
 final class WriteWindow {
   /** A request has about a second before its deadline, and a recall three. */
@@ -32,7 +32,7 @@ final class WriteWindow {
   }
 
   /**
-   * Returns false if the window has room; otherwise {@link #takeWaiting} will return the action.
+   * Returns false if the window is not full; otherwise {@link #takeWaiting} will return the action.
    */
   synchronized boolean waitIfFull(Runnable action) {
     boolean isFull = usedBytes >= limitBytes && usedBytes > 0;
@@ -60,7 +60,7 @@ final class WriteWindow {
     return usedBytes;
   }
 
-  /** The OSD has acknowledged so many bytes, at least, within that time. */
+  /** Records that the OSD has acknowledged at least that many bytes within that time. */
   synchronized void measured(long bytes, long nanos) {
     long estimate = bytes * DRAIN_NANOS / Math.max(1, nanos);
     limitBytes =

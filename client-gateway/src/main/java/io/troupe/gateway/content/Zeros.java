@@ -3,9 +3,9 @@ package io.troupe.gateway.content;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** Memory that is zeros, and stays so: it need not be copied. */
+/** A shared, read-only buffer of zeros, which never needs to be copied. */
 final class Zeros {
-  /** No object is longer. */
+  /** The maximum object size. */
   static final int MOST_BYTES = 1 << 20;
 
   private static final MemorySegment ALL =
@@ -14,7 +14,7 @@ final class Zeros {
   private Zeros() {}
 
   /**
-   * So many.
+   * Returns a slice of zeros.
    *
    * @param length at most {@link #MOST_BYTES}
    */

@@ -9,12 +9,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What follows from the success of a change.
+ * The cache updates that follow from a successful change at the MRC.
  *
- * @param targets where its names lead now, {@link HeldCache#UNKNOWN} included
- * @param attributes of what was held before: else they may lack what another client has written
+ * @param targets the inodes that the change's names now refer to, or {@link HeldCache#UNKNOWN}
+ * @param attributes the new attributes of inodes that were cached before; those of other inodes may
+ *     lack another client's writes
  * @param made a new inode
- * @param written a file that it may have asked to write to alone
+ * @param written a file of which this client may have asked to be the sole writer
  */
 record Aftermath(
     List<Long> targets,
@@ -55,7 +56,7 @@ record Aftermath(
     return new Aftermath(targets, List.of(), Optional.empty(), Optional.empty());
   }
 
-  /** The directory has the time at which something was made in it, by its own partition. */
+  /** The directory's new time is the inode's birth time, if both are in the same partition. */
   private static Aftermath made(OwnChange change, Attributes made) {
     OwnChange.Place place = change.places.getFirst();
     boolean isNamed = place.name().isValidEntry();
@@ -88,7 +89,7 @@ record Aftermath(
     return change.inodes.getOrDefault(inode, Optional.empty());
   }
 
-  /** Between two names of one inode nothing happens. */
+  /** A rename between two links to the same inode changes nothing. */
   private static List<Long> renamed(OwnChange change, RenameMode mode) {
     long moved = change.targets.getFirst();
     long there = change.targets.getLast();

@@ -3,8 +3,9 @@ package io.troupe.gateway.delegation;
 import java.time.Duration;
 
 /**
- * Decides when a holder releases its claims in one partition. If it fell silent with them, other
- * clients would wait for the claim timeout although it has nothing to flush. Not thread-safe.
+ * Decides when a client releases its exclusive delegations (claims) in one partition. If it fell
+ * silent with them, other clients would wait for the claim timeout although it has nothing to
+ * flush. Not thread-safe.
  */
 final class ClaimUse {
   /** After a pause of one second, the next changes go to the MRC anyway. */
@@ -14,13 +15,13 @@ final class ClaimUse {
   private long released;
   private long usedNanos;
 
-  /** Notes a claim request. Numbers are positive and grow. */
+  /** Records a claim request. Request numbers are positive and increasing. */
   void requested(long number, long nanos) {
     lastRequest = number;
     used(nanos);
   }
 
-  /** Notes that a change has been added to the backlog. */
+  /** Records that a change has been added to the backlog. */
   void used(long nanos) {
     usedNanos = nanos;
   }

@@ -6,35 +6,36 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What a cache in front of a file system, as the kernel has one, has to know of it. Thread-safe.
+ * Lets a cache in front of a file system, such as the kernel's, find out how long its entries are
+ * valid. Thread-safe.
  */
 public interface Delegations {
-  /** Of a file system that hears of nobody's changes. */
+  /** The instance for a file system that is not notified of other clients' changes. */
   Delegations NONE = new Delegations() {};
 
-  /** From now on delegations are taken, where there are any to be had. */
+  /** Starts acquiring delegations for the cache, if the cluster grants them. */
   default void takeFor(OuterCache cache) {}
 
-  /** Whether the cache is told of each change by others to what is said to be valid. */
+  /** Whether the cache is notified of every change by other clients to its valid entries. */
   default boolean areTaken() {
     return false;
   }
 
-  /** For how long these attributes may be shown unless they are recalled; 0 for not at all. */
+  /** Returns how long the attributes may be cached unless they are recalled; 0 for not at all. */
   default long validNanos(Attributes attributes) {
     return 0;
   }
 
   /**
-   * The same of a name.
+   * Returns how long a name may be cached unless it is recalled.
    *
-   * @param inode where it leads; 0 for nowhere
+   * @param inode the inode that the name refers to; 0 for a missing name
    */
   default long validNanos(long directory, Name name, long inode) {
     return 0;
   }
 
-  /** Gives all back, when the cache is no more: nobody waits for this client from then on. */
+  /** Returns all delegations once the cache is gone, so that no other client waits for this one. */
   default CompletionStage<Void> end() {
     return CompletableFuture.completedFuture(null);
   }

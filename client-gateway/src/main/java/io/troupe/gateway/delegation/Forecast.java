@@ -22,11 +22,12 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
- * Tells what one change comes to, where that is certain: all that it concerns is known, and held
- * alone, and it succeeds. Failures are left to the MRC. It changes nothing; no I/O, no clock.
+ * Computes the result of one metadata change from the cache, if that result is certain: all
+ * affected inodes are cached under exclusive delegations, and the change succeeds. Failures are
+ * left to the MRC. It changes no state; no I/O, no clock.
  */
 public final class Forecast {
-  /** The number of an inode to be, and where its content goes. */
+  /** The number and data placement for a new inode. */
   public record Place(long inode, XLocSet xlocs) {}
 
   private final HeldCache cache;
@@ -36,7 +37,7 @@ public final class Forecast {
   private final Optional<KeyRights> rights;
   private final Set<Long> unclaimed = new LinkedHashSet<>(0);
 
-  /** Of all but those that are named. */
+  /** Supplies inodes to claim in addition to those that the change needs. */
   private IntFunction<List<Long>> likely = most -> List.of();
 
   Forecast(
@@ -48,24 +49,24 @@ public final class Forecast {
     this.now = now;
   }
 
-  /** What would have to be held alone. */
+  /** Returns the inodes for which the change lacks an exclusive delegation. */
   Set<Long> unclaimed() {
     return unclaimed;
   }
 
-  /** What the next changes are likely to need. */
+  /** Returns the inodes that the next changes are likely to need. */
   List<Long> likely(int most) {
     return likely.apply(most);
   }
 
-  /** Where it is held alone. */
+  /** Returns the attributes if this client has an exclusive delegation on the inode. */
   private Optional<Attributes> claimed(long inode) {
     return PartitionId.numberOf(inode) == partition && cache.isClaimed(inode)
         ? cache.attributes(inode).filter(a -> a.nlink() > 0)
         : Optional.empty();
   }
 
-  /** The same of what is worth a claim. */
+  /** Like {@link #claimed}, but records a missing delegation so that it is requested. */
   private Optional<Attributes> wanted(long inode) {
     if (PartitionId.numberOf(inode) == partition && cache.lacksClaim(inode)) {
       unclaimed.add(inode);
@@ -83,10 +84,10 @@ public final class Forecast {
   }
 
   /**
-   * A new inode.
+   * Plans the creation of an inode.
    *
-   * @param mode with its type
-   * @param places is asked when all else is given
+   * @param mode includes the file type
+   * @param places is called only if all other conditions hold
    */
   public Optional<Foreseen> make(
       long parent,
@@ -188,7 +189,10 @@ public final class Forecast {
             List.of(new Held.Entry(parent, name, 0))));
   }
 
-  /** Whether a directory may go elsewhere, or be replaced, only the MRC can tell. */
+  /**
+   * Plans a rename. Only the MRC can decide whether a directory may change its parent or be
+   * replaced.
+   */
   public Optional<Foreseen> rename(
       long parent, Name name, long newParent, Name newName, boolean mayReplace) {
     Optional<Attributes> from = directory(parent);
@@ -230,7 +234,9 @@ public final class Forecast {
                 new Held.Entry(newParent, newName, moved.inode()))));
   }
 
-  /** To claim one inode for this would take as long as to have it changed. */
+  /**
+   * Requests no missing delegation, because that would take as long as sending the change itself.
+   */
   public Optional<Foreseen> setAttributes(long inode, AttributeChange change) {
     return claimed(inode)
         .filter(a -> change.newFileReplicas() == 0)
@@ -243,9 +249,9 @@ public final class Forecast {
   }
 
   /**
-   * A voucher from the mount's allowance.
+   * Plans a voucher from the mount's allowance.
    *
-   * @param heldBytes how far the writer's voucher reaches so far
+   * @param heldBytes the end offset that the writer's current voucher covers
    */
   public Optional<Foreseen> vouch(
       VolumeCommand.Writer writer, int epoch, long heldBytes, long reachBytes) {

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** A change that is answered before the MRC has it, and what it leaves behind. */
+/** A change that the client completes before the MRC has it, with the resulting cache entries. */
 public final class Foreseen {
   /**
    * The quota that a change takes.
@@ -26,7 +26,7 @@ public final class Foreseen {
   private final Deferred change;
   private final Optional<Cost> cost;
 
-  /** As they are afterwards; first the one that it is about. */
+  /** The attributes after the change, beginning with those of its main inode. */
   final List<Attributes> inodes;
 
   final List<Held.Entry> entries;
@@ -54,12 +54,12 @@ public final class Foreseen {
     return change;
   }
 
-  /** Of the inode that is made, named, moved or changed. */
+  /** Returns the attributes of the inode that is created, linked, renamed or changed. */
   public Attributes attributes() {
     return inodes.getFirst();
   }
 
-  /** All that it changes. */
+  /** Returns the cache keys of all changed inodes and names. */
   public List<Long> subjects() {
     return subjects;
   }

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of the subjects that a client holds. The MRCs bound their number, by recalls. Not
- * thread-safe.
+ * Stores the inodes and names on which a client holds delegations. The MRCs bound their number with
+ * recalls. Not thread-safe.
  */
 final class Held {
   static final List<Name> ACLS =
@@ -27,11 +27,11 @@ final class Held {
 
   private static final int MAX_MISSING_XATTRS = 4;
 
-  /** Of one inode. */
+  /** The cached state of one inode. */
   static final class Inode {
     @Nullable Attributes attributes;
 
-    /** When these were entered. */
+    /** The logical time at which the attributes were cached. */
     long stamp;
 
     /** The stamp at which this client became the sole writer of the file; 0 while it is not. */
@@ -40,13 +40,13 @@ final class Held {
     /** No other client had the file open at some time since then, and so none has now. */
     boolean isExclusive;
 
-    /** Its changes may be deferred. */
+    /** This client has an exclusive delegation, and may buffer changes of the inode. */
     boolean isClaimed;
 
-    /** A directory of which all names are known. */
+    /** Whether the inode is a directory whose names are all cached. */
     boolean isComplete;
 
-    /** Of a directory: the part of its listing that is known. */
+    /** The cached part of a directory's listing. */
     @Nullable HeldListing listing;
 
     /** The directory whose listing has shown this inode last, or 0, and the cookie there. */
@@ -54,10 +54,9 @@ final class Held {
 
     long cookie;
 
-    /** It has no extended attributes but those that it has inherited. */
     boolean isBare;
 
-    /** Its owner in the cluster's numbering when a deferred change created it. */
+    /** The inode's owner in the cluster's numbering, if a buffered change created it. */
     Optional<Caller> creator = Optional.empty();
 
     List<Name> missingXattrs = List.of();
@@ -70,15 +69,18 @@ final class Held {
   }
 
   /**
-   * Of one name.
+   * A cached directory entry.
    *
-   * @param inode 0 where it is not there
+   * @param inode 0 if the name does not exist
    */
   record Entry(long directory, Name name, long inode) {}
 
   private final Map<Long, Inode> inodes = new HashMap<>();
 
-  /** By {@link Subjects#firstIn} of their directory, and then by subject. No inner map is empty. */
+  /**
+   * Keyed by {@link Subjects#firstIn} of the directory, and then by cache key. No inner map is
+   * empty.
+   */
   private final Map<Long, NavigableMap<Long, Entry>> entries = new HashMap<>();
 
   private NavigableMap<Long, Entry> namesIn(long directory) {
@@ -118,7 +120,10 @@ final class Held {
     return e.directory() == directory && e.name().equals(name);
   }
 
-  /** Where so many names of the same directory lead: from one of them on, then from the first. */
+  /**
+   * Returns the inodes of up to that many names of a directory, starting at one name and wrapping
+   * around.
+   */
   List<Long> beside(long directory, Name name, int most) {
     long subject = Subjects.ofName(directory, name);
     List<Long> found = new ArrayList<>();
@@ -131,7 +136,7 @@ final class Held {
     return found;
   }
 
-  /** Whether any known name of a directory leads somewhere. */
+  /** Whether any cached name of the directory exists. */
   boolean hasNames(long directory) {
     return namesIn(directory).values().stream()
         .anyMatch(e -> e.directory() == directory && e.inode() != 0);
@@ -142,7 +147,7 @@ final class Held {
     dropListing(directory);
   }
 
-  /** Enters a name that this client has changed. */
+  /** Caches a name that this client has changed. */
   void enterOwn(long directory, Name name, long inode) {
     enter(directory, name, inode);
     Inode parent = inodes.get(directory);

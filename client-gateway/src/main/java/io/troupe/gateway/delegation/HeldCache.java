@@ -24,30 +24,31 @@ import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
- * What a client knows by its delegations. It holds what it has read or changed under a term, and
- * keeps that unless a recall or a change of its own has come between question and answer. Whether
- * the term still lasts is its caller's to know. Not thread-safe; no I/O, no clock.
+ * The metadata that a client caches under its delegations. It caches what the client reads or
+ * changes during a delegation lease, unless a recall or one of its own changes comes between
+ * request and reply. The caller must check that the lease is still valid. Not thread-safe; no I/O,
+ * no clock.
  */
 final class HeldCache {
-  /** Of a name. */
+  /** The target of a name that is not cached. */
   static final long UNKNOWN = -1;
 
   private final Held held = new Held();
   private final Stamps stamps;
 
-  /** When each partition's term began. */
+  /** The logical time at which each partition's lease began. */
   private final Map<Integer, Long> terms = new HashMap<>();
 
-  /** Those under way that take names away. */
+  /** The changes in flight that remove names. */
   private final Set<OwnChange> removals = new LinkedHashSet<>();
 
-  /** How many changes of each subject are deferred. */
+  /** The number of buffered changes for each cache key. */
   private final Map<Long, Integer> deferred = new HashMap<>();
 
   private final Set<Rule> rules;
   private int blindChanges;
 
-  /** Attributes from before count no more. */
+  /** Attributes cached before this stamp are invalid; see {@link OwnChange#isBlind}. */
   private long blindStamp;
 
   HeldCache(Set<Rule> rules) {
@@ -55,9 +56,9 @@ final class HeldCache {
     this.stamps = new Stamps(rules);
   }
 
-  // ---- terms and recalls
+  // ---- leases and recalls
 
-  /** What is asked from now on is held, and nothing else of the partition. */
+  /** Drops the partition's entries. Only replies to later requests are cached. */
   void termBegins(int partition) {
     termEnds(partition);
     terms.put(partition, stamps.next());
@@ -87,7 +88,7 @@ final class HeldCache {
     inode.isClaimed = false;
   }
 
-  /** The name may lead elsewhere by the time that it is taken away. */
+  /** The name may refer to another inode by the time that it is removed. */
   private void blindIfAt(long subject) {
     for (OwnChange change : removals) {
       if (change.places.stream().anyMatch(p -> p.subject() == subject)) {
@@ -103,7 +104,7 @@ final class HeldCache {
     }
   }
 
-  // ---- what is known
+  // ---- cache lookups
 
   Optional<Attributes> attributes(long inode) {
     return blindChanges > 0 || stamps.isChanging(inode)
@@ -111,14 +112,14 @@ final class HeldCache {
         : held.inode(inode).filter(i -> i.stamp > blindStamp).map(i -> i.attributes);
   }
 
-  /** Where a name leads by its own delegation: 0 for nowhere, or {@link #UNKNOWN}. */
+  /** Resolves a name by its own delegation; returns 0 if it does not exist, or {@link #UNKNOWN}. */
   long entry(long directory, Name name) {
     return stamps.isChanging(Subjects.ofName(directory, name))
         ? UNKNOWN
         : held.entry(directory, name).map(Held.Entry::inode).orElse(UNKNOWN);
   }
 
-  /** The same, or by that of its directory. */
+  /** Like {@link #entry}, but also uses a completely cached directory to detect missing names. */
   long target(long directory, Name name) {
     if (!name.isValidEntry() || stamps.isChanging(Subjects.ofName(directory, name))) {
       return UNKNOWN;
@@ -130,9 +131,9 @@ final class HeldCache {
   }
 
   /**
-   * A page of a listing, if all that it shows is held.
+   * Returns a page of a listing, if all its entries are cached.
    *
-   * @param isInTerm whether the term with an inode's partition lasts; an entry may be in another
+   * @param isInTerm whether the lease of an inode's partition is valid; an entry may be in another
    *     partition than its directory
    */
   Optional<DirectoryPage> page(
@@ -174,7 +175,10 @@ final class HeldCache {
         : inode;
   }
 
-  /** Notes that a file is being opened; empty unless it is a settled file of a held listing. */
+  /**
+   * Records an open; returns empty unless the file is in a cached listing and has no buffered
+   * changes.
+   */
   Optional<ListedOpen> noteOpen(long file) {
     return held.inode(file)
         .flatMap(
@@ -189,12 +193,15 @@ final class HeldCache {
     listing(directory).ifPresent(HeldListing::beginPass);
   }
 
-  /** Whether it is a regular file that is held, and of which the MRC has every change. */
+  /** Whether the inode is a cached regular file without buffered changes. */
   private boolean isSettledFile(long inode) {
     return attributes(inode).filter(Attributes::isRegular).isPresent() && !isDeferred(inode);
   }
 
-  /** What the current pass over a directory has not opened, in the listing's order. */
+  /**
+   * Returns the entries that the current pass over a directory has not opened, in the listing's
+   * order.
+   */
   Unopened unopened(long directory, long afterCookie) {
     Set<Long> files = new LinkedHashSet<>();
     List<Long> directories = new ArrayList<>();
@@ -230,7 +237,7 @@ final class HeldCache {
     }
   }
 
-  // ---- changes that are deferred
+  // ---- buffered changes
 
   Optional<Held.Inode> held(long inode) {
     return held.inode(inode);
@@ -247,7 +254,7 @@ final class HeldCache {
     return held.inode(inode).filter(i -> i.isClaimed).isPresent();
   }
 
-  /** Whether a claim would make it so that changes of the inode can be deferred, if it is given. */
+  /** Whether acquiring an exclusive delegation would allow changes of the inode to be buffered. */
   boolean lacksClaim(long inode) {
     return inode > 0
         && (attributes(inode).isPresent()
@@ -255,7 +262,7 @@ final class HeldCache {
             : blindChanges == 0 && !stamps.isChanging(inode) && !isDeferred(inode));
   }
 
-  /** Some files beside one that could be claimed, too. */
+  /** Returns sibling files on which exclusive delegations could be requested too. */
   List<Long> beside(long directory, Name name, int most) {
     return held.beside(directory, name, most).stream()
         .filter(
@@ -264,7 +271,7 @@ final class HeldCache {
         .toList();
   }
 
-  /** The answer to a claim. */
+  /** Records the exclusive delegations that the MRC has granted. */
   void claimed(int partition, long stamp, List<Attributes> inodes) {
     for (Attributes a : inodes) {
       if (isGiven(partition, a.inode(), stamp) && stamps.isQuietSince(a.inode(), stamp)) {
@@ -278,7 +285,7 @@ final class HeldCache {
     held.inodesOf(partition).forEach(inode -> inode.isClaimed = false);
   }
 
-  /** It is answered now; {@link #handedOver} follows. */
+  /** Applies a buffered change to the cache; {@link #handedOver} follows. */
   void deferred(Foreseen change) {
     long stamp = stamps.next();
     change.subjects().forEach(subject -> deferred.merge(subject, 1, Integer::sum));
@@ -286,7 +293,7 @@ final class HeldCache {
     for (Attributes a : change.inodes) {
       enter(a, stamp);
       if (a.nlink() == 0) {
-        held.enter(a.inode()).attributes = null; // whether it is still there the MRC knows
+        held.enter(a.inode()).attributes = null; // only the MRC knows whether it still exists
       }
     }
     if (change.change() instanceof Deferred.Make made) {
@@ -313,7 +320,9 @@ final class HeldCache {
     return deferred.containsKey(subject);
   }
 
-  /** The MRC has a change of these; what it has said before lacks that. */
+  /**
+   * Records that the MRC has applied a change of each key. Replies to earlier requests may lack it.
+   */
   void handedOver(List<Long> subjects) {
     for (Long subject : subjects) {
       deferred.computeIfPresent(subject, (s, n) -> n > 1 ? n - 1 : null);
@@ -321,7 +330,7 @@ final class HeldCache {
     }
   }
 
-  /** Whether what the MRC has said of it is all that there is to know. */
+  /** Whether the MRC's reply to a request with that stamp is still current for the key. */
   private boolean isCurrent(long subject, long stamp) {
     return stamps.isQuietSince(subject, stamp)
         && !(isDeferred(subject) && rules.contains(Rule.MIND_DEFERRED));
@@ -329,12 +338,12 @@ final class HeldCache {
 
   // ---- reads
 
-  /** Before something is asked. */
+  /** Returns the stamp for a request that is about to be sent. */
   long stamp() {
     return stamps.next();
   }
 
-  /** Whether a partition that was asked then has this client hold something of that inode. */
+  /** Whether a request to that partition with that stamp earns a delegation on the inode. */
   private boolean isGiven(int asked, long inode, long stamp) {
     return PartitionId.numberOf(inode) == asked && isOfTerm(inode, stamp);
   }
@@ -343,7 +352,7 @@ final class HeldCache {
     return terms.getOrDefault(PartitionId.numberOf(inode), Long.MAX_VALUE) < stamp;
   }
 
-  /** The answer to a read or an open. */
+  /** Caches the reply to a read or an open. */
   void read(int partition, long stamp, VolumeCommand.Asked command, Result<?> answer) {
     if (answer instanceof Result.Failed<?> f) {
       missed(partition, stamp, command, f.errno());
@@ -439,7 +448,7 @@ final class HeldCache {
 
   // ---- own changes
 
-  /** Before its first attempt; {@link #ended} follows. */
+  /** Registers a change before its first attempt; {@link #ended} follows. */
   OwnChange begins(int partition, VolumeCommand.Change command) {
     OwnChange change = new OwnChange(Optional.of(command), partition, stamps.next());
     switch (command) {
@@ -466,7 +475,7 @@ final class HeldCache {
     return begun(change);
   }
 
-  /** The same of a truncate. */
+  /** Like {@link #begins}, for a truncate. */
   OwnChange truncateBegins(long inode) {
     OwnChange change = new OwnChange(Optional.empty(), PartitionId.numberOf(inode), stamps.next());
     concerns(change, inode);
@@ -502,10 +511,10 @@ final class HeldCache {
   }
 
   /**
-   * Its last answer.
+   * Handles the final reply to a change.
    *
-   * @param isFirst it is that of the first attempt: another one may have come from the records, by
-   *     a Volume that gives nothing for it
+   * @param isFirst whether it is the reply to the first attempt; a Volume may answer a retry from
+   *     its stored results, without granting delegations
    */
   void ended(OwnChange change, Result<?> answer, boolean isFirst) {
     List<Long> subjects = change.subjects();

@@ -142,8 +142,8 @@ final class HeldListing {
   }
 
   /**
-   * Notes a lookup of a name that does not exist, and returns whether it repeats a recent one. A
-   * program that fills a directory looks names up before it creates them, which does not count.
+   * Records a lookup of a missing name, and returns whether it repeats a recent one. A program that
+   * fills a directory looks names up before it creates them, which does not count.
    */
   boolean missesAgain(Name name, long nanos) {
     if (isBeingFilled) {
@@ -157,7 +157,7 @@ final class HeldListing {
   }
 
   /**
-   * Notes that the file with this cookie is opened. A second open of a file starts a new pass.
+   * Records an open of the file with this cookie. A second open of a file starts a new pass.
    *
    * @return how many files the pass has opened, including this one
    */

@@ -35,19 +35,22 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The delegations of one client in one volume. All that it asks MRCs passes by, and what is known
- * need not be asked. It takes none before somebody has a use for them. Thread-safe.
+ * Holds the delegations of one client in one volume. It observes all MRC requests, and serves
+ * cached results in place of further ones. It acquires no delegations before {@link #takeFor}.
+ * Thread-safe.
  */
 public final class Holder implements Delegations {
-  /** For so long a file that somebody else has wanted is not asked for alone. */
+  /**
+   * After another client has used a file, no exclusive delegation on it is requested for this long.
+   */
   private static final long SHARED_NANOS = Duration.ofSeconds(1).toNanos();
 
   private static final int WANTED_BITS = 10;
 
   /**
-   * What it works with.
+   * The dependencies of the delegation client.
    *
-   * @param id names it to the MRCs; not 0
+   * @param id identifies the client to the MRCs; not 0
    */
   public record Around(
       long id,
@@ -62,13 +65,15 @@ public final class Holder implements Delegations {
   private final Set<Rule> rules;
   private final HeldCache cache;
 
-  /** Under the lock of the cache. */
+  /** Guarded by the cache's monitor. */
   private final Reach reach = new Reach();
 
   private final long[] sharedUntil = new long[1 << WANTED_BITS];
   private volatile Optional<Terms> terms = Optional.empty();
 
-  /** Changes that are to be sent, and of which nobody knows yet what they concern. */
+  /**
+   * The number of changes that are about to be sent, and whose cache keys are not registered yet.
+   */
   private int changesToCome;
 
   private final AtomicLong changes = new AtomicLong();
@@ -101,20 +106,20 @@ public final class Holder implements Delegations {
     return terms.map(Terms::end).orElseGet(Delegations.super::end);
   }
 
-  // ---- what is known
+  // ---- cache lookups
 
   private long leftNanos(long inode) {
     return terms.map(t -> t.leftNanos(PartitionId.numberOf(inode))).orElse(0L);
   }
 
-  /** As the MRC has them. */
+  /** Returns the cached attributes, without this client's unreported writes. */
   public Optional<Attributes> attributes(long inode) {
     synchronized (cache) {
       return cache.attributes(inode).filter(a -> leftNanos(inode) > 0);
     }
   }
 
-  /** Where a name leads; 0 for nowhere. */
+  /** Returns the cached inode of a name; 0 if the name is known not to exist. */
   public OptionalLong target(long directory, Name name) {
     synchronized (cache) {
       long inode = cache.lookup(directory, name, around.timer()::nanos);
@@ -124,21 +129,25 @@ public final class Holder implements Delegations {
     }
   }
 
-  /** A page of a listing, if all that it shows is held. */
+  /** Returns a page of a listing, if all its entries are cached. */
   public Optional<DirectoryPage> page(long directory, long afterCookie, int maxEntries) {
     synchronized (cache) {
       return cache.page(directory, Math.max(0, afterCookie), maxEntries, i -> leftNanos(i) > 0);
     }
   }
 
-  /** Whether a listing is likely to stay held: no other client has changed it just now. */
+  /**
+   * Whether a listing is likely to stay cached, because no other client has changed it recently.
+   */
   public boolean keepsListing(long directory) {
     synchronized (cache) {
       return leftNanos(directory) > 0 && !isShared(directory);
     }
   }
 
-  /** Notes an open; empty if the file is in no held listing, or has deferred changes. */
+  /**
+   * Records an open; returns empty if the file is in no cached listing, or has buffered changes.
+   */
   public Optional<ListedOpen> noteOpen(long file) {
     synchronized (cache) {
       return cache.noteOpen(file).filter(open -> leftNanos(file) > 0);
@@ -146,7 +155,7 @@ public final class Holder implements Delegations {
   }
 
   /**
-   * Notes that a program is about to work through a directory, and has opened none of its files.
+   * Records that a program is about to work through a directory, and has opened none of its files.
    */
   public void beginPass(long directory) {
     synchronized (cache) {
@@ -154,7 +163,10 @@ public final class Holder implements Delegations {
     }
   }
 
-  /** What the current pass over a directory has not opened, beginning after a position. */
+  /**
+   * Returns the entries that the current pass over a directory has not opened, beginning after a
+   * position.
+   */
   public Unopened unopened(long directory, long afterCookie) {
     synchronized (cache) {
       return leftNanos(directory) > 0 ? cache.unopened(directory, afterCookie) : Unopened.NOTHING;
@@ -172,7 +184,10 @@ public final class Holder implements Delegations {
     }
   }
 
-  /** Whether whoever looks at the file has this client asked first how far it has written. */
+  /**
+   * Whether this client is the sole writer, so that the MRC asks it for the size before serving
+   * others.
+   */
   public boolean writesAlone(long inode) {
     return aloneSince(inode) != 0;
   }
@@ -197,28 +212,28 @@ public final class Holder implements Delegations {
     }
   }
 
-  /** Whether changes of an inode may be deferred. */
+  /** Whether this client has an exclusive delegation on the inode, and may buffer its changes. */
   public boolean isClaimed(long inode) {
     synchronized (cache) {
       return cache.isClaimed(inode);
     }
   }
 
-  /** Numbers the unbroken series of terms with the inode's partition, from 1. */
+  /** Numbers the unbroken series of leases from the inode's partition, starting at 1. */
   public long tenure(long inode) {
     synchronized (cache) {
       return terms.map(t -> t.tenure(PartitionId.numberOf(inode))).orElse(1L);
     }
   }
 
-  /** The MRC's number of the term with the inode's partition; 0 if there is none. */
+  /** The MRC's number of the lease from the inode's partition; 0 if there is none. */
   public long termNumber(long inode) {
     synchronized (cache) {
       return terms.map(t -> t.number(PartitionId.numberOf(inode))).orElse(0L);
     }
   }
 
-  /** How long the term with the inode's partition lasts at least. */
+  /** The minimum remaining time of the lease from the inode's partition. */
   public long termLeftNanos(long inode) {
     synchronized (cache) {
       return leftNanos(inode);
@@ -252,16 +267,16 @@ public final class Holder implements Delegations {
     subjects.forEach(any -> sharedUntil[Subjects.slot(any, WANTED_BITS)] = until);
   }
 
-  // ---- what is deferred
+  // ---- buffered changes
 
-  /** What has come of {@link #defer}. */
+  /** The outcome of {@link #defer}. */
   public sealed interface Deferral {
     record Made(Foreseen change) implements Deferral {}
 
     /**
-     * It may work after a {@linkplain #claim claim}.
+     * The change may be buffered after a {@linkplain #claim claim} of these inodes.
      *
-     * @param likely are needed next
+     * @param likely inodes that the next changes will probably need
      */
     record Unclaimed(Set<Long> inodes, List<Long> likely) implements Deferral {}
 
@@ -269,10 +284,10 @@ public final class Holder implements Delegations {
   }
 
   /**
-   * Answers a change here, if that may be. No recall comes between its steps.
+   * Completes a change locally if possible. This is atomic with respect to recalls.
    *
    * @param uid the calling user, if known
-   * @param backlog takes it, or says that it does not; blocks for nothing
+   * @param backlog accepts or rejects the change; must not block
    */
   public Deferral defer(
       int partition,
@@ -308,7 +323,10 @@ public final class Holder implements Delegations {
     }
   }
 
-  /** Asks once; what is needed and not given is not asked for again for a while. */
+  /**
+   * Requests exclusive delegations, without retries. Needed inodes that the MRC denies are not
+   * requested again for a while.
+   */
   public CompletionStage<Result<Claimed>> claim(PartitionId partition, Deferral.Unclaimed wanted) {
     List<Long> inodes =
         Stream.concat(wanted.inodes().stream(), wanted.likely().stream())
@@ -338,7 +356,7 @@ public final class Holder implements Delegations {
         });
   }
 
-  /** The MRC has changes of these subjects that were deferred. */
+  /** Records that the MRC has applied buffered changes of these cache keys. */
   public void handedOver(List<Long> subjects) {
     synchronized (cache) {
       cache.handedOver(subjects);
@@ -347,13 +365,13 @@ public final class Holder implements Delegations {
   }
 
   /**
-   * Some were not carried out as they were answered: nothing counts that is known of the partition.
+   * Drops the partition's cache, because the MRC did not apply some buffered changes as predicted.
    */
   public void misled(int partition) {
     terms.ifPresent(t -> t.forget(partition));
   }
 
-  /** Nothing is deferred in the partition before it is claimed anew. */
+  /** Stops buffering in the partition until new exclusive delegations are granted. */
   public void dropClaims(int partition) {
     synchronized (cache) {
       cache.dropClaims(partition);
@@ -365,19 +383,19 @@ public final class Holder implements Delegations {
     return handOvers.get();
   }
 
-  /** Whether the MRC lacks a change of that subject. */
+  /** Whether the cache key has an unflushed change. */
   public boolean isDeferred(long subject) {
     synchronized (cache) {
       return cache.isDeferred(subject);
     }
   }
 
-  /** The partitions in which it lacks any. */
+  /** Returns the partitions that have unflushed changes. */
   public List<Integer> behind() {
     return around.writes().behind();
   }
 
-  /** Completes when it has all that these lack now, or with EIO. */
+  /** Completes when the MRC has all changes now buffered for these partitions, or with EIO. */
   public CompletionStage<Result<Done>> handOver(List<Integer> partitions) {
     CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
     for (int partition : rules.contains(Rule.DEFERRED_FIRST) ? partitions : List.<Integer>of()) {
@@ -389,8 +407,8 @@ public final class Holder implements Delegations {
   }
 
   /**
-   * Nothing is deferred from when a change is asked for until it {@linkplain #begins begins}: it
-   * would overtake what was answered without it.
+   * Suspends buffering from when a change is requested until it {@linkplain #begins begins}.
+   * Otherwise that change would overtake buffered changes that were computed without it.
    *
    * @param more 1 before, -1 afterwards
    */
@@ -400,9 +418,11 @@ public final class Holder implements Delegations {
     }
   }
 
-  // ---- what is asked
+  // ---- MRC requests
 
-  /** Before a partition is asked for something; empty where nothing will be held by that. */
+  /**
+   * Returns the stamp for a request that is about to be sent; empty if it will earn no delegation.
+   */
   public OptionalLong asks(PartitionId partition) {
     if (!areTaken() || !terms.orElseThrow().use(partition.number())) {
       return OptionalLong.empty();
@@ -413,9 +433,9 @@ public final class Holder implements Delegations {
   }
 
   /**
-   * The answer to a read or an open.
+   * Caches the reply to a read or an open.
    *
-   * @param stamp from before it was asked
+   * @param stamp taken before the request was sent
    */
   public void read(
       PartitionId partition, long stamp, VolumeCommand.Asked command, Result<?> answer) {
@@ -424,12 +444,12 @@ public final class Holder implements Delegations {
     }
   }
 
-  /** Who was asked did not answer, or does not serve. */
+  /** Renews the lease early, because the partition's master did not reply or no longer serves. */
   public void doubt(PartitionId partition) {
     terms.ifPresent(t -> t.doubt(partition.number()));
   }
 
-  /** Before the first attempt of a change; {@link #ended} follows. */
+  /** Registers a change before its first attempt; {@link #ended} follows. */
   public OwnChange begins(PartitionId partition, VolumeCommand.Change command) {
     synchronized (cache) {
       OwnChange change = cache.begins(partition.number(), command);
@@ -442,7 +462,7 @@ public final class Holder implements Delegations {
     }
   }
 
-  /** The same of a truncate. */
+  /** Like {@link #begins}, for a truncate. */
   public OwnChange truncateBegins(long inode) {
     synchronized (cache) {
       return cache.truncateBegins(inode);
@@ -450,9 +470,9 @@ public final class Holder implements Delegations {
   }
 
   /**
-   * Its last answer.
+   * Handles the final reply to a change.
    *
-   * @param isFirst it was asked for once
+   * @param isFirst whether the change was sent only once
    */
   public void ended(OwnChange change, Result<?> answer, boolean isFirst) {
     synchronized (cache) {
@@ -463,12 +483,12 @@ public final class Holder implements Delegations {
     }
   }
 
-  /** Grows with each change of the namespace that this client has deferred or completed. */
+  /** Counts the namespace changes that this client has buffered or completed. */
   public long changes() {
     return changes.get();
   }
 
-  /** What a Volume has sent. */
+  /** Handles a recall from a Volume entity. */
   public void recalled(PartitionId partition, Recall recall) {
     if (recall.cause() != Recall.Cause.ROOM) {
       synchronized (cache) {

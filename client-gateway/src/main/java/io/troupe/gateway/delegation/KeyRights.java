@@ -21,9 +21,9 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Predicts whether the MRC will authorize a deferred change of a key that maps users, with the
- * MRC's own rules. The mount knows neither ACLs nor unmapped owners, so it assumes the worst, and
- * leaves doubtful changes to the gate, which refuses them at the call.
+ * Predicts whether the MRC will authorize a buffered change under a key that maps users, with the
+ * MRC's own rules. The mount knows neither ACLs nor unmapped owners, so it assumes the worst. It
+ * sends doubtful changes synchronously, so that the gate can fail the call itself.
  */
 record KeyRights(HeldCache cache, Grant grant, Renumbering numbers)
     implements ChangeAuthorizer.Inodes {
@@ -49,7 +49,7 @@ record KeyRights(HeldCache cache, Grant grant, Renumbering numbers)
     return new Caller(in.uid(), AttributeRules.groupOfNew(inCluster(directory), in));
   }
 
-  /** With the cluster's numbers of owner and group, or {@link #UNKNOWN}. */
+  /** Returns the attributes with the cluster's numbers of owner and group, or {@link #UNKNOWN}. */
   Attributes inCluster(Attributes shown) {
     Optional<Held.Inode> held = cache.held(shown.inode());
     Caller owner =
@@ -67,7 +67,10 @@ record KeyRights(HeldCache cache, Grant grant, Renumbering numbers)
   }
 
   /**
-   * @param isOwn this mount has created the inode, so that nobody stands for no unmapped user
+   * Maps a visible id to the cluster's.
+   *
+   * @param isOwn whether this mount created the inode, so that the id "nobody" hides no unmapped
+   *     user
    */
   private static int in(IdMap map, int shown, boolean isOwn) {
     if (shown == IdMap.NOBODY) {

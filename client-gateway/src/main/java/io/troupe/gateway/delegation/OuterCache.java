@@ -3,15 +3,18 @@ package io.troupe.gateway.delegation;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Who keeps what {@link Delegations} have said to be valid. Calls do not block. */
+/**
+ * A cache, such as the kernel's, of entries that {@link Delegations} has declared valid. Calls do
+ * not block.
+ */
 public interface OuterCache {
   /**
-   * Completes when nothing is shown any more of these {@link io.troupe.actors.delegation.Subjects}.
+   * Completes when the cache no longer serves these {@link io.troupe.actors.delegation.Subjects}.
    *
-   * @param changed false where they may be as they were
+   * @param changed false if they may be unchanged
    */
   CompletionStage<Void> recalled(List<Long> subjects, boolean changed);
 
-  /** The same of all in a partition, which may be as it was. */
+  /** Invalidates all entries of a partition, which may be unchanged. */
   CompletionStage<Void> lost(int partition);
 }

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A change that this client has asked for, and what was known of its subjects before. */
+/**
+ * A change that this client has sent to the MRC, with the previously cached state of what it
+ * affects.
+ */
 public final class OwnChange {
   /** A name in a directory. */
   record Place(long directory, Name name) {
@@ -24,13 +27,13 @@ public final class OwnChange {
   final long stamp;
   final List<Place> places = new ArrayList<>(2);
 
-  /** Where these led, {@link HeldCache#UNKNOWN} included. */
+  /** The inodes that the names referred to, or {@link HeldCache#UNKNOWN}. */
   final List<Long> targets = new ArrayList<>(2);
 
-  /** With their attributes, where these were known. */
+  /** The affected inodes, with their attributes if those were cached. */
   final Map<Long, Optional<Attributes>> inodes = new HashMap<>(4);
 
-  /** It takes a name away from an inode that is not known: any may be changed. */
+  /** Whether the change removes a name of an unknown inode, so that any inode may be affected. */
   boolean isBlind;
 
   boolean wantsAlone;
@@ -46,12 +49,17 @@ public final class OwnChange {
     return wantsAlone;
   }
 
-  /** What it tells this client shows anyway: reads need not wait for it. */
+  /**
+   * Whether this is a size report. Reads need not wait for one, since the client already shows that
+   * size.
+   */
   boolean isReport() {
     return command.orElse(null) instanceof VolumeCommand.ReportSize;
   }
 
-  /** What is made in a directory may get something from it that only the MRC knows. */
+  /**
+   * Whether new inodes in the directory may afterwards inherit something that only the MRC knows.
+   */
   boolean mayChangeHeritage() {
     return switch (command.orElse(null)) {
       case VolumeCommand.SetXattr c -> true;

@@ -3,12 +3,12 @@ package io.troupe.gateway.delegation;
 import io.troupe.actors.volume.VolumeCommand;
 
 /**
- * How many files a claim takes along that are not needed yet. Who removes a directory needs them
- * all; who removes one here and there among a million would pay for a thousand each time. Not
- * thread-safe.
+ * Decides on how many sibling files to acquire exclusive delegations in advance. {@code rm -r} uses
+ * all of them, whereas scattered deletes would pay for a thousand each, so the number follows the
+ * recent use. Not thread-safe.
  */
 final class Reach {
-  /** For each change that was deferred since the last claim. */
+  /** The number of files to prefetch for each change buffered since the last request. */
   private static final int A_CHANGE = 8;
 
   private int files = VolumeCommand.MAX_CLAIMED;
@@ -18,7 +18,7 @@ final class Reach {
     deferred = Math.min(deferred + 1, VolumeCommand.MAX_CLAIMED);
   }
 
-  /** Of the claim that is made now. */
+  /** Returns the prefetch size for the next request. */
   int next() {
     int now = Math.clamp(Math.max(files, A_CHANGE * deferred), A_CHANGE, VolumeCommand.MAX_CLAIMED);
     files = now / 2;

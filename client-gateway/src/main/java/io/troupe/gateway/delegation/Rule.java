@@ -1,23 +1,26 @@
 package io.troupe.gateway.delegation;
 
-/** What the promise of a {@link Holder} rests on. Only tests leave a rule out, to see it missed. */
+/**
+ * The safety rules of a {@link Holder}. Only tests disable one, to check that they detect the
+ * fault.
+ */
 public enum Rule {
-  /** An answer is not kept where a recall has overtaken it. */
+  /** A reply is not cached if a recall has overtaken it. */
   MIND_RECALLS_UNDER_WAY,
-  /** Nor where this client has changed the same meanwhile. */
+  /** A reply is not cached if this client has changed the same item meanwhile. */
   MIND_OWN_CHANGES,
-  /** Nothing is used after the end of the term. */
+  /** No cache entry is used after the delegation lease expires. */
   END_WITH_THE_TERM,
-  /** Nor under another one. */
+  /** No cache entry is used under a later lease. */
   FORGET_EARLIER_TERMS,
-  /** The MRC knows how far a file reaches before its recall is answered. */
+  /** A file's size is reported to the MRC before its recall is answered. */
   HAND_BACK,
-  /** And has all that was deferred. */
+  /** The backlog is flushed before a recall is answered. */
   HAND_OVER,
-  /** So it has before it is asked anything that depends on that. */
+  /** Buffered changes are flushed before any request that depends on them. */
   DEFERRED_FIRST,
-  /** What it says of something with a deferred change is not kept. */
+  /** A reply about an item with a buffered change is not cached. */
   MIND_DEFERRED,
-  /** Nothing is deferred while another change is about to be sent. */
+  /** No change is buffered while another change is about to be sent. */
   MIND_CHANGES_TO_COME
 }

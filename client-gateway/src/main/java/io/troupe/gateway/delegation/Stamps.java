@@ -4,8 +4,8 @@ import io.troupe.actors.delegation.Subjects;
 import java.util.Set;
 
 /**
- * When each subject was last recalled or changed by this client, so that no answer is kept that may
- * be older. Subjects share slots: what is taken for disturbed is asked for once more.
+ * Records the logical time at which each cache key was last recalled or changed by this client, so
+ * that older replies are not cached. Keys share hash slots; a collision only costs another request.
  */
 final class Stamps {
   private static final int BITS = 12;
@@ -20,7 +20,7 @@ final class Stamps {
     this.rules = rules;
   }
 
-  /** Later than all before. */
+  /** Advances the logical clock. */
   long next() {
     return ++now;
   }
@@ -33,7 +33,7 @@ final class Stamps {
     changing[Subjects.slot(subject, BITS)]++;
   }
 
-  /** {@link #changed} follows. */
+  /** Ends a change; {@link #changed} follows. */
   void changeEnds(long subject) {
     changing[Subjects.slot(subject, BITS)]--;
   }

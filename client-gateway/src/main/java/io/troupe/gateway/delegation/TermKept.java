@@ -6,19 +6,24 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** What a holder knows of its term with one partition, and owes it. Not thread-safe. */
+/**
+ * A client's delegation lease from one partition, and the recall replies that it owes. Not
+ * thread-safe.
+ */
 final class TermKept {
   OptionalLong number = OptionalLong.empty();
 
-  /** Grows when a term begins that does not continue the previous one. */
+  /** Grows when a lease begins that does not continue the previous one. */
   long tenure = 1;
 
-  /** By both clocks: the one that never goes back stands still while a laptop sleeps. */
+  /**
+   * The expiry is tracked on both clocks, because the monotonic one stops while a laptop sleeps.
+   */
   long untilNanos;
 
   long untilMillis;
 
-  /** Answers to earlier questions say nothing new. */
+  /** The number of the newest answered request. Replies to older ones are ignored. */
   long lastAnswered = Long.MIN_VALUE;
 
   long askedNanos;
@@ -27,7 +32,7 @@ final class TermKept {
 
   final ClaimUse claims = new ClaimUse();
 
-  /** Recalls that are being carried out, or whose answer the MRC may not have. */
+  /** Recalls that are being processed, or whose reply the MRC may not have. */
   final Set<Long> taken = new HashSet<>();
 
   final Set<Long> heard = new LinkedHashSet<>();

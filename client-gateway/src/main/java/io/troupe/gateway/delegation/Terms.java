@@ -22,22 +22,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a holder's term with each partition that it uses, and answers recalls. Its state is under
- * the monitor of the cache; nobody else is called with that.
+ * Renews a client's delegation lease with each partition that it uses, and answers recalls. The
+ * cache's monitor guards its state; no callbacks run under that monitor.
  */
 final class Terms {
   private static final Logger LOG = LoggerFactory.getLogger(Terms.class);
 
-  /** A quarter of a term. */
+  /** A quarter of the lease duration. */
   private static final Duration RENEW = Duration.ofMillis(750);
 
-  /** A new master waits for this client. */
+  /** Short, because a new master waits for this client. */
   private static final Duration AGAIN = Duration.ofMillis(100);
 
-  /** Without use and without open files a term is given back. */
+  /** A lease is released after this time without use, if no files are open. */
   private static final Duration IDLE = Duration.ofMinutes(10);
 
-  /** For clocks that differ, and for the kernel, which counts from when it takes an answer in. */
+  /** Allows for clock drift, and for the kernel, whose timeouts start when it receives a reply. */
   private static final int MARGIN_MILLIS = 250;
 
   /** Delegations in all partitions together, some 15 MB. */
@@ -49,7 +49,9 @@ final class Terms {
   private final Set<Rule> rules;
   private final Map<Integer, TermKept> terms = new HashMap<>();
 
-  /** Begins with the time: a process that takes a mount over goes on behind the one before. */
+  /**
+   * Starts from the current time, so that a process that takes a mount over uses higher numbers.
+   */
   private long questions;
 
   private boolean ended;
@@ -70,7 +72,7 @@ final class Terms {
     return around.timer().nanos();
   }
 
-  /** For how long what is held there may be used; under the monitor. */
+  /** Returns how long the partition's cache entries may be used. The caller holds the monitor. */
   long leftNanos(int partition) {
     TermKept term = of(partition);
     term.usedNanos = now();
@@ -102,7 +104,7 @@ final class Terms {
     }
   }
 
-  /** The partition is asked something; whether there is a term with it. */
+  /** Records a request to the partition, and returns whether there is a lease. */
   boolean use(int partition) {
     synchronized (cache) {
       TermKept term = of(partition);
@@ -132,7 +134,7 @@ final class Terms {
     }
   }
 
-  /** Another one may serve the partition. */
+  /** Renews at once, because the partition may have a new master. */
   void doubt(int partition) {
     synchronized (cache) {
       TermKept term = of(partition);
@@ -288,7 +290,7 @@ final class Terms {
     return over;
   }
 
-  /** Until it works: an MRC that waits in vain gives this holder up. */
+  /** Retries until the flush succeeds. The MRC evicts this client if it has to wait too long. */
   private void handOver(int partition, CompletableFuture<Done> over) {
     var unused =
         around
@@ -310,7 +312,7 @@ final class Terms {
     }
   }
 
-  /** The term goes on without all that was held. */
+  /** Drops the partition's cache entries, but keeps the lease. */
   void forget(int partition) {
     synchronized (cache) {
       if (of(partition).number.isPresent()) {
@@ -342,7 +344,7 @@ final class Terms {
     renew(partition);
   }
 
-  // ---- the end
+  // ---- releasing leases
 
   private CompletableFuture<?> giveBack(int partition) {
     long number;
@@ -357,7 +359,8 @@ final class Terms {
       term.lastAnswered = number;
     }
     var unused = outer.lost(partition);
-    // The end of the term releases the claims, which have to protect what is left in the backlog.
+    // Ending the lease releases the exclusive delegations, which must protect the remaining
+    // backlog.
     CompletionStage<Result<Done>> asked =
         Steps.then(
             around.writes().handOver(partition),

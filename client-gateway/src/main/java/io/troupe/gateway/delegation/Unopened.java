@@ -3,10 +3,10 @@ package io.troupe.gateway.delegation;
 import java.util.List;
 
 /**
- * The entries of a held listing that the current pass over the directory has still before it.
+ * The entries of a cached listing that the current pass over the directory has not opened yet.
  *
- * @param files regular files of which the MRC has every change
- * @param directories the first few subdirectories whose listings are held too
+ * @param files regular files without buffered changes
+ * @param directories the first few subdirectories whose listings are cached too
  */
 public record Unopened(List<Long> files, List<Long> directories) {
   /** Bounds the work of one look into the subdirectories. */

@@ -6,22 +6,24 @@ import io.troupe.actors.fs.Attributes;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** What a {@link Holder} needs of the files that its client has open, and of its backlogs. */
+/** Gives a {@link Holder} access to its client's open files and backlogs. */
 public interface Writes {
-  /** Tells the MRC how far the file reaches, if that is news; completes however that ends. */
+  /**
+   * Reports the file's size to the MRC if it has changed. Completes whether or not that succeeds.
+   */
   CompletionStage<?> handBack(long inode);
 
-  /** Completes when the MRC has all that is deferred in a partition now, or with EIO. */
+  /** Completes when the MRC has all changes now buffered for the partition, or with EIO. */
   CompletionStage<Result<Done>> handOver(int partition);
 
-  /** Those in which something is deferred. */
+  /** Returns the partitions that have unflushed changes. */
   List<Integer> behind();
 
-  /** Those that are open, or not flushed. */
+  /** Returns the files that are open or not yet flushed. */
   List<Long> files();
 
   boolean hasFiles();
 
-  /** What the MRC says, as this client shows it. */
+  /** Overlays the MRC's attributes with this client's unreported writes. */
   Attributes overlay(Attributes attributes);
 }

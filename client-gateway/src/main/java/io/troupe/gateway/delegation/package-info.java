@@ -1,8 +1,8 @@
 /**
- * What a mount may answer without asking, and for how long. {@link
- * io.troupe.gateway.delegation.HeldCache} is the pure core: it learns from questions and answers
- * that pass, and forgets what is recalled. {@link io.troupe.gateway.delegation.Holder} keeps the
- * terms and answers recalls; the kernel stands behind it as an {@link
+ * The client side of delegations, which determine what a mount may serve from its cache, and for
+ * how long. {@link io.troupe.gateway.delegation.HeldCache} is the pure core: it caches the results
+ * of MRC requests, and drops recalled entries. {@link io.troupe.gateway.delegation.Holder} renews
+ * the delegation leases and answers recalls. It invalidates the kernel's cache through an {@link
  * io.troupe.gateway.delegation.OuterCache}.
  */
 @NullMarked

@@ -18,8 +18,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * The attributes of inodes, as this client shows them: what the MRC says, and over it what is newer
- * here of the files that are open.
+ * Reads and changes inode attributes. The MRC's values are overlaid with the newer local state of
+ * open files.
  */
 record AttributeCalls(
     HeldReads reads,
@@ -48,11 +48,12 @@ record AttributeCalls(
     if (open == null || (change.mtime().isEmpty() && change.mode().isEmpty())) {
       return overlaid(() -> changes.setAttributes(inode, change, memo));
     }
-    // In turn with reports of the file: one that was begun before must not undo the time, or take a
-    // privilege away that is set after the writes, behind our back.
+    // Serialized with the file's size reports: an earlier report must not undo the new time, or
+    // clear a privilege that was set after the writes.
     Supplier<CompletionStage<Result<Attributes>>> set =
         () -> flush.inTurn(open, () -> ask(open, inode, change, memo));
-    // After the loss of a term, a later time would be taken for a write by another client.
+    // After the loss of a delegation lease, a later time would be mistaken for another client's
+    // write.
     return change.mtime().filter(open::hasBufferedWritesBefore).isPresent()
         ? open.afterDrain(Drain.CHANGE, set)
         : set.get();

@@ -1,17 +1,17 @@
 package io.troupe.gateway.fs;
 
 /**
- * What a file's content is like on all OSDs that have it.
+ * The result of verifying all replicas of a file's data.
  *
- * @param bytes that were read of each copy
- * @param mended places of which a copy was damaged, and is right again; of all files meanwhile
- * @param damagedObjects that no copy has any more
- * @param notCompared places of which a copy could not be read, or not be mended
+ * @param bytes the bytes read from each replica
+ * @param mended the number of damaged ranges that were repaired during the check, in any file
+ * @param damagedObjects the number of objects without an intact replica
+ * @param notCompared the number of ranges of which a replica could not be read or repaired
  */
 public record CheckedContent(long bytes, long mended, long damagedObjects, long notCompared) {
   public static final CheckedContent NOTHING = new CheckedContent(0, 0, 0);
 
-  /** Of content whose copies were all compared. */
+  /** Creates a result in which all replicas were compared. */
   public CheckedContent(long bytes, long mended, long damagedObjects) {
     this(bytes, mended, damagedObjects, 0);
   }

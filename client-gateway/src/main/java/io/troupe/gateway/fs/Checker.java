@@ -19,10 +19,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
-/** Has the OSDs of a file read all copies of its content, one after the other. */
+/** Asks a file's OSDs, one at a time, to read and verify all replicas of its data. */
 record Checker(
     ClusterPort cluster, Mrc mrc, VolumeId volume, Retry retry, Predicate<OsdId> isThere) {
-  /** Some MiB of each copy may take seconds, on disks that others use. */
+  /** Reading a few MiB of each replica may take seconds on busy disks. */
   private static final Duration ASK_AGAIN = Duration.ofSeconds(20);
 
   CompletionStage<Result<CheckedContent>> check(long inode) {

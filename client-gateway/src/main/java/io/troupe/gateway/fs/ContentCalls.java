@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is asked of files by their handles: see {@link InodeFileSystem}.
+ * Implements the operations of {@link InodeFileSystem} that take a file handle.
  *
- * @param clearPrivileges has the MRC take the privileges of a file away
+ * @param clearPrivileges asks the MRC to clear a file's privileges
  */
 record ContentCalls(
     Handles files,
@@ -43,7 +43,8 @@ record ContentCalls(
   private static final Logger LOG = LoggerFactory.getLogger(ContentCalls.class);
 
   /**
-   * What one read or write may carry: what the windows of a wide stripe take in reasonable time.
+   * The limit of one read or write. The windows of a wide stripe accept this much in reasonable
+   * time.
    */
   private static final long MAX_TRANSFER_BYTES = 64L << 20;
 
@@ -98,7 +99,10 @@ record ContentCalls(
                 : writeBack.writeThrough(open, offset, source));
   }
 
-  /** So that nobody has to wait for room for what he writes; who has lost something hears of it. */
+  /**
+   * Syncs early, so that writers need not wait for journal space. A loss is still reported to the
+   * handles.
+   */
   private void syncInTime(OpenInode open) {
     if (memory.isHalfFull() && open.keepsWrites() && !open.isFlushing()) {
       var unused = flush.of(open, Flushing.CLOSE);
@@ -122,7 +126,10 @@ record ContentCalls(
         open, clearsPrivileges, () -> open.beforeChange(() -> content.append(open, source, memo)));
   }
 
-  /** The MRC is asked only where there are privileges; else each write would wait for its disk. */
+  /**
+   * Asks the MRC only if the file has privileges; otherwise every write would wait for the MRC's
+   * disk.
+   */
   private <T> CompletionStage<Result<T>> withoutPrivileges(
       OpenInode open, boolean clear, Supplier<CompletionStage<Result<T>>> write) {
     if (!clear || !open.content().clearsPrivileges()) {
@@ -195,7 +202,7 @@ record ContentCalls(
     if (open == null) {
       return badHandle(handle);
     }
-    // Where an OSD has lost writes there are no holes.
+    // Flush first, so that writes that an OSD has lost do not appear as holes.
     CompletionStage<Result<Done>> synced =
         open.keepsWrites() || open.content().hasBufferedWrites()
             ? flush.of(open, Flushing.CLOSE)
@@ -229,10 +236,9 @@ record ContentCalls(
   }
 
   /**
-   * Whether some file may have writes that are on no disk yet; to be asked first, since it is
-   * quick.
+   * A quick check whether any file may have writes that are not durable.
    *
-   * @param orOpen not only what closes have left behind
+   * @param orOpen whether to consider open files as well as the pending syncs of closed ones
    */
   boolean mayHaveUnsynced(boolean orOpen) {
     if (files.all().size() > MAX_SCANNED_FILES) {
@@ -243,9 +249,7 @@ record ContentCalls(
         || flush.hasLeft();
   }
 
-  /**
-   * What this client has written to a file is on the disks then, whether it is still open or not.
-   */
+  /** Makes this client's writes to a file durable, whether or not it is still open. */
   CompletionStage<Result<Done>> syncWritten(FileId file) {
     OpenInode open = files.ofInode(file.inode());
     if (open == null) {
@@ -266,7 +270,7 @@ record ContentCalls(
     return synced.thenApply(open::withUnreportedLoss);
   }
 
-  /** Of all that this client has written. */
+  /** Makes all of this client's writes durable. */
   CompletionStage<Result<Done>> sync() {
     List<CompletionStage<Result<Done>>> flushed = new ArrayList<>();
     for (OpenInode open : files.all()) {

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
-/** Puts together what {@code troupe info} prints of an inode. */
+/** Builds the text that {@code troupe info} prints for an inode. */
 record Describer(ClusterPort cluster, Mrc mrc, VolumeId volume) {
   private static final int SHOWN_OBJECTS = 16;
 
@@ -87,7 +87,7 @@ record Describer(ClusterPort cluster, Mrc mrc, VolumeId volume) {
                     }));
   }
 
-  /** Who keeps the same content together. */
+  /** Lists the members of a replica set. */
   private String members(OsdId set) {
     return "set %d of OSDs  %s"
         .formatted(

@@ -10,7 +10,7 @@ import io.troupe.gateway.ports.ClusterPort;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Switches on and off what a volume does only when it is asked to. */
+/** Enables and disables the optional features of a volume. */
 public final class Features {
   private Features() {}
 
@@ -22,7 +22,7 @@ public final class Features {
         : cluster.askDirectory(r -> new DirectoryCommand.ChangeFeature(volume, feature, isOn, r));
   }
 
-  /** Nobody would answer. */
+  /** Returns the error for a request that older nodes would not answer. */
   static <T> CompletionStage<Result<T>> tooOld() {
     return CompletableFuture.completedFuture(
         Result.failed(

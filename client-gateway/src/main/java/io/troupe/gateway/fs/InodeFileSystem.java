@@ -23,39 +23,38 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One volume, by inode number, asynchronous. Every call returns at once; its stage completes on a
- * thread of the implementation (possibly before the call returns), never exceptionally for an
- * expected failure, and always within the configured request timeout. Sizes and times include what
- * this client has written and not yet reported to the MRC.
+ * Asynchronous access to one volume by inode number. Every call returns at once; its stage
+ * completes on a thread of the implementation (possibly before the call returns), never
+ * exceptionally for an expected failure, and always within the configured request timeout. Sizes
+ * and times include the writes that this client has not yet reported to the MRC.
  *
- * <p>Safe for use by many threads. Segments handed in belong to the call until its stage completes.
+ * <p>Thread-safe. A segment that is passed in belongs to the call until its stage completes.
  */
 public interface InodeFileSystem {
-  /** The time that files get here for what is done now. */
+  /** Returns the clock that provides file timestamps. */
   default Clock clock() {
     return Clock.systemUTC();
   }
 
-  /** For who keeps what this answers. */
+  /** Returns the delegations, for a caller that caches results. */
   default Delegations delegations() {
     return Delegations.NONE;
   }
 
-  /** Empty where no other process can go on for this one. */
+  /** Returns the takeover interface; empty if no other process can continue this one's work. */
   default Optional<Succession> succession() {
     return Optional.empty();
   }
 
-  /** Where paths begin: a key may be for one directory of a volume. */
+  /** Returns the root inode, which is a subdirectory if the key is restricted to one. */
   default long root() {
     return FileId.ROOT_INODE;
   }
 
   /**
-   * To be asked before a file or directory is opened for a user: the cluster may refuse that, or
-   * want to know.
+   * Authorizes and audits an open. Must be called before a file or directory is opened for a user.
    *
-   * @param rights of {@link Rights}
+   * @param rights a mask of {@link Rights}
    */
   default CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
     return CompletableFuture.completedFuture(Result.ok(Done.DONE));
@@ -100,10 +99,11 @@ public interface InodeFileSystem {
   CompletionStage<Result<Done>> removeXattr(long inode, Name name);
 
   /**
-   * Creates a regular file and opens it; opens the one that is there unless {@code exclusive}. One
-   * that is called {@link Name#NONE} has no name before it is linked, and goes with its last close.
+   * Creates a regular file and opens it, or opens an existing one unless {@code exclusive}. A file
+   * created as {@link Name#NONE} has no name until it is linked, and is otherwise deleted at its
+   * last close.
    *
-   * @param truncate the one that is there is cut to nothing
+   * @param truncate whether to truncate an existing file to zero
    */
   CompletionStage<Result<OpenedFile>> create(
       long parent, Name name, int mode, Caller caller, boolean exclusive, boolean truncate);
@@ -131,9 +131,9 @@ public interface InodeFileSystem {
   CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes);
 
   /**
-   * Opens a regular file; permissions are the caller's to check.
+   * Opens a regular file. The caller must check permissions.
    *
-   * @param truncate cut it to nothing before the answer
+   * @param truncate whether to truncate the file to zero before returning
    */
   CompletionStage<Result<OpenedFile>> open(long inode, boolean truncate);
 
@@ -170,68 +170,67 @@ public interface InodeFileSystem {
   }
 
   /**
-   * Writes the whole segment behind the end of the file, wherever that is by then: no other append
-   * to the file, by whatever client, gets the same place or a part of it. Those of one client
-   * follow each other in the order of the calls.
+   * Appends the whole segment at the current end of the file. Appends of all clients never overlap,
+   * and those of one client are applied in call order.
    *
-   * @return the offset at which it was written
+   * @return the offset of the written data
    */
   CompletionStage<Result<Long>> append(long handle, MemorySegment source, boolean clearPrivileges);
 
   /**
-   * What close waits for: all writes of this client to the file, and its size, are as durable as
-   * any change of metadata that is acknowledged.
+   * Flushes for a close: makes this client's writes to the file, and its size, as durable as an
+   * acknowledged metadata change.
    */
   CompletionStage<Result<Done>> flush(long handle);
 
-  /** The file's content and metadata are durable, with all that was done before. */
+  /** Makes the file's data and metadata durable, including all earlier operations. */
   CompletionStage<Result<Done>> fsync(long handle);
 
-  /** The file's data and size are durable; its times and other attributes may not be. */
+  /** Makes the file's data and size durable, but not necessarily its times and other attributes. */
   default CompletionStage<Result<Done>> fdatasync(long handle) {
     return fsync(handle);
   }
 
-  /** What was acknowledged of a directory's entries is durable. */
+  /** Makes the acknowledged changes of a directory's entries durable. */
   CompletionStage<Result<Done>> fsyncDirectory(long inode);
 
-  /** All that was acknowledged to this client is durable, content and metadata. */
+  /** Makes all data and metadata durable that were acknowledged to this client. */
   CompletionStage<Result<Done>> sync();
 
   /**
-   * Flushes and gives the handle back. Where the flush fails the handle is gone all the same; what
-   * was not flushed is tried again in the background for some minutes.
+   * Flushes and releases the handle. If the flush fails, the handle is still released, and the
+   * flush is retried in the background for some minutes.
    */
   CompletionStage<Result<Done>> release(long handle);
 
-  /** The locks of its files, by whatever program of this client. */
+  /** Returns the file locks of all programs that use this client. */
   ClientLocks locks();
 
   /**
-   * As fallocate(2): the file reaches over the range then, and what was never written there is
-   * zeros. ENOSPC where there is no room now for what it grows by. Nothing is kept free for it:
-   * each write takes new room, also over what is there.
+   * Extends the file over the range, like fallocate(2); unwritten parts read as zeros. Fails with
+   * ENOSPC if the growth exceeds the current free space. No disk space is reserved, because every
+   * write allocates new blocks, even an overwrite.
    *
-   * @param keepsSize the file does not grow
-   * @param clearPrivileges as by a write
+   * @param keepsSize whether to leave the size unchanged
+   * @param clearPrivileges see {@link #write}
    */
   CompletionStage<Result<Done>> allocate(
       long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges);
 
   /**
-   * The range reads as zeros then, as far as the file reaches; it does not grow. Whole blocks of 4
-   * KiB give their space back. After a failure some of it may be as it was.
+   * Zeroes the part of the range that lies within the file, and frees whole 4 KiB blocks. The file
+   * does not grow. After a failure, parts of the range may be unchanged.
    *
-   * @param clearPrivileges as by a write
+   * @param clearPrivileges see {@link #write}
    */
   CompletionStage<Result<Done>> punch(
       long handle, long offset, long length, boolean clearPrivileges);
 
   /**
-   * Has the cluster copy a range, as copy_file_range(2): it is durable then. Perhaps less is copied
-   * than is asked for; nothing only at the end of the file.
+   * Copies a range durably on the server side, like copy_file_range(2). The copy may be short, but
+   * is empty only at the end of the file.
    *
-   * @return how many bytes; EOPNOTSUPP where the caller is to copy them itself
+   * @return the number of bytes copied; EOPNOTSUPP if the caller must copy them itself
    */
   default CompletionStage<Result<Long>> copy(
       long from, long fromOffset, long to, long toOffset, long length) {
@@ -239,32 +238,34 @@ public interface InodeFileSystem {
   }
 
   /**
-   * The next hole, or the next content, at or behind an offset, as lseek(2) has it. The end of the
-   * file is a hole; holes may be taken for content.
+   * Finds the next hole or data at or after an offset, like lseek(2). The end of the file counts as
+   * a hole, and holes may be reported as data.
    *
-   * @return ENXIO behind the end, and where no content follows
+   * @return ENXIO beyond the end of the file, or if no data follows
    */
   CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole);
 
   /**
-   * How much space a regular file takes; ETIMEDOUT if an OSD is silent, EAGAIN while writes to the
-   * file are buffered.
+   * Returns the allocated size of a regular file; ETIMEDOUT if an OSD does not reply, EAGAIN while
+   * writes to the file are buffered.
    */
   CompletionStage<Result<Long>> allocatedBytes(Attributes file);
 
   CompletionStage<Result<VolumeStatistics>> statistics();
 
-  /** The same where that inode lies, within the quotas around it. */
+  /** Returns the statistics as limited by the quotas that apply to the inode. */
   default CompletionStage<Result<VolumeStatistics>> statistics(long inode) {
     return statistics();
   }
 
-  /** What {@code troupe info} prints of an inode: size, striping, replicas, objects on each OSD. */
+  /**
+   * Returns the text of {@code troupe info}: size, striping, replicas, and the objects on each OSD.
+   */
   CompletionStage<Result<String>> describe(long inode);
 
   /**
-   * Reads the content of an inode from the disks of all OSDs that have it, as far as it was synced,
-   * and mends what is damaged in some copies. Takes as long as that takes.
+   * Scrubs a file: reads its synced data from all replicas and repairs damaged ones. The request
+   * timeout does not limit the total duration.
    */
   default CompletionStage<Result<CheckedContent>> check(long inode) {
     return CompletableFuture.completedFuture(

@@ -119,7 +119,7 @@ final class LockFence {
     return isLocked.test(inode) ? withLease(inode, call) : unlessLost(inode, call);
   }
 
-  /** The same for a file that may have no locks yet. */
+  /** Runs a call under a valid lease, even if the file has no locks yet. */
   <T> CompletionStage<Result<T>> withLease(long inode, Supplier<CompletionStage<Result<T>>> call) {
     return leases.leftNanos(inode) > 0
         ? unlessLost(inode, call)
@@ -152,17 +152,20 @@ final class LockFence {
                             : Steps.failed(Errno.EAGAIN, "the session was renewed too late")));
   }
 
-  /** Wraps the way to the OSDs, so that none begins a request for a locked file after the lease. */
+  /**
+   * Wraps the OSD transport, so that no OSD begins a request for a locked file after the lease
+   * expires.
+   */
   ObjectIo around(ObjectIo below) {
     return new ObjectIo() {
       @Override
       public CompletionStage<Result<Transfer>> transfer(
           OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
-        if (request.rewrite().isPresent()) { // the OSD keeps a replay behind all later writes
+        if (request.rewrite().isPresent()) { // the OSD never applies a replay over later writes
           return below.transfer(osd, request, memory, patience);
         }
         long inode = request.file().inode();
-        // A request may take twice its patience. A loss is noted before the lease is renewed.
+        // A request may take twice its timeout. A loss is recorded before the lease is renewed.
         long limit = isLocked.test(inode) ? leases.leftNanos(inode) / 2 : Long.MAX_VALUE;
         if (isLost(inode)) {
           return CompletableFuture.completedFuture(failure(inode));

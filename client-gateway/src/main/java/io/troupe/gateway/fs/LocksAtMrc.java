@@ -26,9 +26,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongFunction;
 
 /**
- * What the locks of a volume's files need of its client.
+ * Connects a volume's file locks to the MRC and to the client's open files.
  *
- * @param look asks for what is new of an inode
+ * @param look fetches the current attributes of an inode
  */
 record LocksAtMrc(
     VolumeId volume,
@@ -88,7 +88,9 @@ record LocksAtMrc(
         : flush.publish(open);
   }
 
-  /** Who gets a lock sees what others have written under it. */
+  /**
+   * Refreshes the attributes after a grant, so that the new owner sees the previous owners' writes.
+   */
   @Override
   public CompletionStage<Result<LocksTold>> tell(
       long inode, long number, List<Lock> held, List<LockWish> wishes) {

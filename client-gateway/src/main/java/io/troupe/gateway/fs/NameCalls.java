@@ -30,7 +30,8 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Listings and renames, with what open and unsynced files add to them: see {@link InodeFileSystem}.
+ * Implements the listings and renames of {@link InodeFileSystem}, which must take open and unsynced
+ * files into account.
  */
 record NameCalls(
     VolumeId volume,
@@ -41,7 +42,7 @@ record NameCalls(
     Handles files,
     Opener opener,
     ContentCalls calls) {
-  /** What OSDs and MRCs say that could not do it; all else a rename finds out for itself. */
+  /** Errors that mean the data could not be synced. The rename detects all other errors itself. */
   private static final Set<Errno> NOT_KEPT = EnumSet.of(Errno.EIO, Errno.ENOSPC);
 
   CompletionStage<Result<DirectoryPage>> readDirectory(
@@ -53,7 +54,8 @@ record NameCalls(
                 r instanceof Result.Ok<DirectoryPage>(DirectoryPage p)
                         && p.entries().isEmpty()
                         && !p.last()
-                    ? readDirectory(inode, p.next(), maxEntries) // all of them have just gone
+                    // all entries of this page were just removed
+                    ? readDirectory(inode, p.next(), maxEntries)
                     : CompletableFuture.completedFuture(r));
   }
 
@@ -87,9 +89,9 @@ record NameCalls(
   }
 
   /**
-   * Before a file takes the place of another one its content is on the disks: a loss of power would
-   * else take both, since the MRC's disk may be faster. Programs that replace files so often ask
-   * for no sync, as local file systems see to it, too. Where that fails the old one stays.
+   * Syncs a file's data before the file replaces another. Otherwise a power loss could destroy
+   * both, since the MRC's disk may be faster. Programs often omit the fsync because local file
+   * systems do this too. If the sync fails, the old file stays.
    */
   private CompletionStage<Result<Done>> replaced(
       long parent, Name name, long newParent, Name newName) {
@@ -106,7 +108,7 @@ record NameCalls(
                     : CompletableFuture.completedFuture(found.map(a -> Done.DONE)));
   }
 
-  /** By the master: a relaxed read may not know yet what another client has put there. */
+  /** Avoids a relaxed read, which may miss a name that another client has just created. */
   private CompletionStage<Result<Attributes>> lookupNow(long parent, Name name) {
     return mrc.isRelaxed()
         ? mrc.ask(

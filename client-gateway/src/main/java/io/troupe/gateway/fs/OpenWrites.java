@@ -14,10 +14,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * The open files of a client, as its holder needs them.
+ * Exposes a client's open files and backlogs to its delegation holder.
  *
- * @param flush comes after the holder, which it tells of its questions
- * @param backlogs likewise
+ * @param flush supplied lazily, because the flusher depends on the holder
+ * @param backlogs supplied lazily for the same reason
  */
 record OpenWrites(Handles handles, Supplier<Flush> flush, Supplier<Backlogs> backlogs)
     implements Writes {

@@ -11,9 +11,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** All partitions of a volume, for what concerns the whole of it. */
+/** Sends volume-wide requests to all partitions of a volume. */
 record Partitions(VolumeId volume, ClusterPort cluster) {
-  /** The one with the root directory alone where the DIR knows no such volume any more. */
+  /** Returns all partitions, or only the root partition if the DIR no longer knows the volume. */
   List<PartitionId> all() {
     return cluster
         .view()
@@ -22,7 +22,7 @@ record Partitions(VolumeId volume, ClusterPort cluster) {
         .orElse(List.of(new PartitionId(volume, 0)));
   }
 
-  /** Asks them at once; the first failure is the outcome. */
+  /** Asks all partitions in parallel. The first failure is the result. */
   <T> CompletionStage<Result<List<T>>> ask(Function<PartitionId, CompletionStage<Result<T>>> ask) {
     CompletionStage<Result<List<T>>> all =
         CompletableFuture.completedFuture(Result.ok(List.<T>of()));
@@ -32,7 +32,7 @@ record Partitions(VolumeId volume, ClusterPort cluster) {
     return all;
   }
 
-  /** One more, or the first failure. */
+  /** Appends a value, or keeps the first failure. */
   private static <T> Result<List<T>> with(Result<List<T>> some, Result<T> one) {
     return some instanceof Result.Ok<List<T>>(List<T> values)
         ? one.map(v -> Stream.concat(values.stream(), Stream.of(v)).toList())

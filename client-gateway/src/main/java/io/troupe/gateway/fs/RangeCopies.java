@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Has ranges copied by the node of an OSD that they go to. It is asked once, and whatever goes
- * wrong leaves the copy to the caller, but not before that node can write no more.
+ * Asks the node of a destination OSD to copy a range. There is one attempt. After any failure the
+ * caller copies the data itself, but only once that node can no longer write.
  */
 record RangeCopies(
     ClusterPort cluster,
@@ -34,12 +34,12 @@ record RangeCopies(
     Flush flush,
     Timer timer,
     Clock clock) {
-  /** Less is quicker by the client than two opens and an fsync. */
+  /** The client copies a smaller range faster than a node can do two opens and an fsync. */
   private static final long LEAST_BYTES = 4 << 20;
 
   private static final Duration BEGINS_WITHIN = Duration.ofSeconds(3);
 
-  /** And a second for clocks. */
+  /** Includes one second for clock skew. */
   private static final Duration IS_OVER =
       BEGINS_WITHIN.plus(ReplicaCommand.CopyRange.WRITE_LIMIT).plusSeconds(1);
 
@@ -51,12 +51,12 @@ record RangeCopies(
       return CompletableFuture.completedFuture(Handles.none(from == null ? fromHandle : toHandle));
     }
     if (Math.min(length, from.content().sizeBytes() - fromOffset) < LEAST_BYTES
-        || mrc.isRelaxed() // it would not know that it has changed something
-        || cluster.isLimited() // the node would act in its own name
+        || mrc.isRelaxed() // a relaxed mount would not notice its own change
+        || cluster.isLimited() // the node would use its own permissions
         || cluster.view().protocol() < Protocol.DELEGATIONS) {
       return CompletableFuture.completedFuture(byCaller());
     }
-    // What this client would write again must not come behind the copy.
+    // Flush first, so that no write replay can overwrite the copy.
     return Flush.together(List.of(flush.of(from, Flushing.CLOSE), flush.of(to, Flushing.CLOSE)))
         .thenCompose(
             flushed ->

@@ -10,9 +10,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Asks again and again how far a file has moved: that has the next part of a striped one begin. */
+/**
+ * Polls the progress of a file's migration. Polling also starts the next part of a striped file.
+ */
 final class ReplicasPoll {
-  /** A small file moves in some commits; a large one takes as long as it takes. */
+  /** A small file migrates within a few commits, whereas a large one may take arbitrarily long. */
   private static final long FIRST_LOOK_MILLIS = 20;
 
   private static final long LAST_LOOK_MILLIS = 500;
@@ -29,7 +31,7 @@ final class ReplicasPoll {
       Consumer<ReplicasStatus> progress,
       long pauseMillis) {
     return ask.get()
-        .thenComposeAsync( // the caller's code may block, which no actor's thread must
+        .thenComposeAsync( // the callback may block, so it must not run on an actor's thread
             answer ->
                 switch (answer) {
                   case Result.Failed<ReplicasStatus>(Errno errno, String detail) ->

@@ -49,7 +49,7 @@ record SessionState(
 
   @Override
   public void mayHaveBeenClosed(PartitionId partition) {
-    openAhead.clear(); // their content may have moved unnoticed
+    openAhead.clear(); // their data may have been migrated unnoticed
     files.all().stream()
         .filter(open -> open.file().partition().equals(partition))
         .forEach(open -> open.content().mayHaveMoved());
@@ -60,7 +60,10 @@ record SessionState(
     opens.report(partition, incarnation);
   }
 
-  /** The opens first: a file passes from their claims to the shared locks, and never back. */
+  /**
+   * Checks the opens first, because a file passes from an exclusive lock claim to shared locks,
+   * never back.
+   */
   @Override
   public boolean hasReported(PartitionId partition) {
     return opens.hasReported(partition) && locks.hasTold(in(partition));

@@ -13,14 +13,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * What calls with the content of a file have to do so that all mounts agree: who reads holds the
- * file, and so knows how far it reaches; who writes tells the MRC before it returns, unless it
- * writes alone. Without delegations they do neither. Reads and writes also pass the {@link
- * LockFence}.
+ * Keeps file data coherent between mounts. A reader first acquires a delegation on the file, and so
+ * knows its size. A writer reports to the MRC before it returns, unless it is the sole writer. A
+ * client without delegations does neither. Reads and writes also pass the {@link LockFence}.
  */
 record SharedContent(
     Holder holder, Handles files, AttributeCalls attributes, Flush flush, LockFence fence) {
-  /** For what depends on the size, or fills the kernel's pages. */
+  /**
+   * Runs a call that depends on the size or fills the page cache, after revalidating the
+   * attributes.
+   */
   <T> CompletionStage<Result<T>> looking(long handle, Supplier<CompletionStage<Result<T>>> call) {
     OpenInode open = files.ofHandle(handle);
     if (open == null || !holder.areTaken()) {
@@ -35,7 +37,10 @@ record SharedContent(
                     : fence.ofHandle(handle, call));
   }
 
-  /** The kernel keeps what it writes: this client has to hear of who writes over it at once. */
+  /**
+   * Runs a write under a delegation, because the kernel caches the data and must learn of
+   * overwrites.
+   */
   <T> CompletionStage<Result<T>> writing(long handle, Supplier<CompletionStage<Result<T>>> call) {
     OpenInode open = files.ofHandle(handle);
     boolean isAlone = open != null && holder.writesAlone(open.file().inode());
@@ -43,7 +48,8 @@ record SharedContent(
   }
 
   /**
-   * For what changes content. That is done though the MRC does not hear of it: a close tells so.
+   * Reports a data change to the MRC. The call succeeds even if the report fails; a close reports
+   * that.
    */
   <T> CompletionStage<Result<T>> telling(long handle, CompletionStage<Result<T>> call) {
     OpenInode open = files.ofHandle(handle);

@@ -48,7 +48,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** See {@link Succession}. What an MRC does not hear of here ends by its own time. */
+/**
+ * Implements {@link Succession} for a volume. State of the dead process that an MRC is not notified
+ * of expires on its own.
+ */
 record TakeOver(
     VolumeId volume,
     ClusterPort cluster,
@@ -74,7 +77,7 @@ record TakeOver(
   /** After that the locks of a dead process without a durable session are gone anyway. */
   private static final Duration TELL_LIMIT = Duration.ofSeconds(10);
 
-  /** Older MRCs count a term in ticks of this length. */
+  /** Older MRCs count a delegation lease in ticks of this length. */
   private static final Duration TERM_MARGIN = Duration.ofMillis(250);
 
   private static final Duration LOCK_POLL = Duration.ofMillis(2);
@@ -109,7 +112,7 @@ record TakeOver(
         .thenCompose(sent -> recoverBacklogs(dead));
   }
 
-  /** Asks for the term of the dead process; empty if no MRC answers. */
+  /** Renews the delegation lease of the dead process; empty if no MRC answers. */
   private CompletionStage<Optional<WriteRecovery.DeadTerm>> renewTerm(
       OptionalLong dead, int partition) {
     if (dead.isEmpty() || cluster.view().protocol() < Protocol.DELEGATIONS) {
@@ -123,7 +126,7 @@ record TakeOver(
                     : Optional.empty());
   }
 
-  /** The lowest question number leaves the session of the holder as it is. */
+  /** The lowest request number leaves the holder's session unchanged. */
   private CompletionStage<Result<WriteRecovery.DeadTerm>> askForTerm(long dead, int partition) {
     long beginNanos = timer.nanos() - TERM_MARGIN.toNanos();
     CompletionStage<Result<Term>> renewed =
@@ -150,7 +153,7 @@ record TakeOver(
                         beginNanos + TimeUnit.MILLISECONDS.toNanos(term.millis()))));
   }
 
-  /** Hands over the backlogs of dead processes. Without them this mount would show stale data. */
+  /** Replays the backlogs of dead processes. Without them this mount would show stale data. */
   private CompletionStage<Result<Done>> recoverBacklogs(OptionalLong dead) {
     if (shelf.isEmpty()) {
       return CompletableFuture.completedFuture(Result.ok(Done.DONE));
@@ -323,7 +326,8 @@ record TakeOver(
   }
 
   /**
-   * A partition that nobody serves is not waited for: its next Volume knows nothing of the dead.
+   * Does not wait for a partition without a master, whose next Volume will not know the dead
+   * process.
    */
   private CompletionStage<?> tellAll(Function<ActorRef<Result<Done>>, VolumeCommand> command) {
     return cluster.view().protocol() >= Protocol.DELEGATIONS
@@ -331,7 +335,10 @@ record TakeOver(
         : CompletableFuture.completedFuture(Done.DONE);
   }
 
-  /** What is given up here is lost for good; each try has waited for the MRC. */
+  /**
+   * Retries after EIO, because giving up loses state permanently. Each attempt itself waits for the
+   * MRC.
+   */
   private static <T> CompletionStage<Result<T>> untilAnswered(
       Supplier<CompletionStage<Result<T>>> question) {
     return untilAnswered(question, TRIES);

@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * How much is in a volume, partition by partition. Nobody waits for one without a master to learn
- * how much room there is: it counts as it was heard of last.
+ * Sums a volume's usage over its partitions. A partition that does not reply in time counts with
+ * its last known usage.
  */
 final class Usages {
   private static final Duration LIMIT = Duration.ofSeconds(2);
@@ -45,8 +45,8 @@ final class Usages {
   }
 
   /**
-   * The same as far as the quotas of the volume, and of the directories around an inode, leave
-   * room.
+   * Returns the statistics as limited by the quotas of the volume and of the inode's enclosing
+   * subtrees.
    */
   CompletionStage<Result<VolumeStatistics>> statistics(
       Supplier<CompletionStage<Result<Attributes>>> inode) {
@@ -87,7 +87,7 @@ final class Usages {
         .toList();
   }
 
-  /** Of the whole volume, and how much room there is for more. */
+  /** Returns the usage and free space of the whole volume. */
   private CompletionStage<Result<VolumeStatistics>> statistics() {
     CompletionStage<Result<List<VolumeUsage>>> s = partitions.ask(this::of);
     return s.thenApply(

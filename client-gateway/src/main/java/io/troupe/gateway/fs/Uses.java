@@ -14,7 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Tells the cluster who opens what, where a gate has to allow that, or the volume has an audit log.
+ * Reports each open and its user to the cluster, if a gate must authorize it or the volume has an
+ * audit log.
  */
 record Uses(VolumeId volume, ClusterPort cluster, Mrc mrc, HeldCapabilities capabilities) {
   private static final CompletionStage<Result<Done>> ALLOWED =

@@ -76,10 +76,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A volume of the cluster, as a file system of inodes. Its owner closes it when nobody uses it any
- * more.
- */
+/** A volume of the cluster, as a file system of inodes. Its owner closes it after its last use. */
 public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeFileSystem.class);
 
@@ -123,12 +120,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private volatile Uses uses;
 
   /**
-   * Makes one.
+   * Creates a file system without write replay.
    *
-   * @param mrc asks the MRCs
-   * @param retry where OSDs are busy and files are being truncated
-   * @param session receives the events of the session; used by nobody else, since each tells for
-   *     itself what it has open
+   * @param mrc the MRC client
+   * @param retry the retry policy for busy OSDs and files that are being truncated
+   * @param session receives the session's events; must not be shared, since each instance reports
+   *     its own opens
    */
   public VolumeFileSystem(
       VolumeId volume,
@@ -151,9 +148,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   /**
-   * The same of a client that writes again what OSDs lose.
+   * Creates a file system that replays the writes that OSDs lose.
    *
-   * @param memory of the whole client
+   * @param memory the budget that all volumes of the client share
    */
   public VolumeFileSystem(
       VolumeId volume,
@@ -299,15 +296,15 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return opener.atMrc().session();
   }
 
-  /** From now on it takes delegations for whoever {@linkplain Delegations#takeFor has a cache}. */
+  /** Allows a cache to {@linkplain Delegations#takeFor enable delegations}. */
   public void offerDelegations() {
     takesDelegations = true;
   }
 
   /**
-   * Says where mounts of this user leave what they have deferred; see {@link Succession#begin}.
+   * Sets the store for the backlogs of this user's mounts; see {@link Succession#begin}.
    *
-   * @param defers this one does so, too, where it takes delegations
+   * @param defers whether this mount also uses metadata write-back, if it has delegations
    */
   public void keepBacklogsIn(BacklogShelf place, boolean defers) {
     shelf = Optional.of(place);
@@ -356,7 +353,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   /**
-   * What it is given when files are opened goes there, where its client's reads and writes find it.
+   * Stores the capabilities that opens return in the cache that the client's reads and writes use.
    */
   public void keepCapabilitiesIn(HeldCapabilities capabilities) {
     uses = new Uses(volume, cluster, mrc, capabilities);
@@ -391,19 +388,19 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return cluster.grant().filter(grant -> !grant.writes()).isPresent();
   }
 
-  /** Its trees and quotas. */
+  /** Returns the administration interface for subtrees and quotas. */
   public VolumeQuotas quotas() {
     return new VolumeQuotas(volume, cluster, mrc, this);
   }
 
-  /** Some entries of a partition's audit log, from a number on. */
+  /** Reads a page of a partition's audit log, starting at an entry number. */
   public CompletionStage<Result<AuditPage>> audit(int partition, long from) {
     return cluster.view().protocol() < Protocol.GRANTS
         ? Features.tooOld()
         : mrc.ask(new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
   }
 
-  /** Who wants to know what is changed in the volume. */
+  /** Returns access to the volume's change feeds. */
   public Feeds feeds() {
     return new Feeds(volume, cluster, mrc);
   }
@@ -443,7 +440,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     locks.tellAll();
   }
 
-  /** Whether all MRCs know what is open, and what of it is locked. */
+  /** Whether all opens and locks have been reported to the MRCs. */
   public boolean hasToldOpens() {
     return opener.atMrc().hasTold() && locks.hasTold();
   }
@@ -461,12 +458,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             .thenCompose(over -> holder.end());
   }
 
-  /** It was closed, and nothing is left to be told to the cluster. */
+  /** Whether the volume is closed and has nothing left to send to the cluster. */
   public boolean isDone() {
     return opener.isDone() && backlogs.behind().isEmpty();
   }
 
-  /** Nobody will flush any more what was released and could not be flushed: says so. */
+  /** Stops retrying the flushes of released files, and logs the files that remain unflushed. */
   public void giveUp() {
     files.giveUp();
     backlogs.end();
@@ -530,7 +527,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return once(inode, r -> new VolumeCommand.SetXattr(inode, name, value, mode, r));
   }
 
-  /** MRCs keep all other attributes without a look at them. */
+  /** ACLs are the only extended attributes that MRCs interpret. */
   private static boolean isAcl(Name name) {
     return new String(name.bytes(), StandardCharsets.ISO_8859_1).startsWith("system.posix_acl_");
   }
@@ -565,7 +562,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> unlink(long parent, Name name) {
-    // A file that is closed goes faster.
+    // The MRC deletes a closed file faster.
     return changes.unlink(parent, name, () -> opener.tellCloses(parent));
   }
 
@@ -585,9 +582,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return attributes.set(inode, change, Memo.ofCall());
   }
 
-  // ---- on how many OSDs content is kept
+  // ---- replica counts
 
-  /** Has the cluster make what files with so many copies need; done when that is noted. */
+  /**
+   * Asks the DIR for the replica sets that this replica count needs. Completes when that is
+   * recorded.
+   */
   public CompletionStage<Result<Done>> prepareReplicas(int copies) {
     Optional<VolumeRecord> known = cluster.view().volume(volume);
     if (copies == 1 || known.isEmpty()) {
@@ -603,18 +603,18 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   /**
-   * Has a file's content brought to where so many OSDs keep it, and tells how far that is; to be
-   * asked again until it is done. It goes on when nobody asks, but for further parts of a striped
-   * file.
+   * Starts migrating a file to that replica count, and returns the progress. Call it until it is
+   * done: a running migration continues on its own, but further parts of a striped file start only
+   * on a call.
    */
   public CompletionStage<Result<ReplicasStatus>> setReplicas(long inode, int copies) {
     return mrc.ask(new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r));
   }
 
   /**
-   * The same, asked until it is done or fails.
+   * Changes a file's replica count, and polls until the migration completes or fails.
    *
-   * @param progress is told each answer, one after the other, on the common pool
+   * @param progress receives each status, in order, on the common pool
    */
   public CompletionStage<Result<Done>> setReplicas(
       long inode, int copies, Consumer<ReplicasStatus> progress) {
@@ -622,8 +622,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   /**
-   * Has files kept on so many OSDs that are made in a directory from now on, or in directories that
-   * are; to be {@linkplain #prepareReplicas prepared}.
+   * Sets the replica count for new files in a directory and in its new subdirectories. The count
+   * must be {@linkplain #prepareReplicas prepared}.
    */
   public CompletionStage<Result<Attributes>> setNewFileReplicas(long directory, int copies) {
     return cluster.view().protocol() < Protocol.DIRECTORY_REPLICAS
@@ -678,7 +678,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             });
   }
 
-  /** Others may want its locks next. */
+  /** Reports the last close at once if other clients may want the file's locks. */
   private void closed(long inode) {
     if (locks.isShared(inode) && files.ofInode(inode) == null) {
       opener.tellCloses(inode);
@@ -690,7 +690,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return locks;
   }
 
-  /** What the cluster tells this client unasked. */
+  /** Handles a notification from the cluster. */
   public void heard(SessionEvent event) {
     switch (event) {
       case SessionEvent.LocksWanted(FileId file) -> locks.heard(file.inode());
@@ -707,7 +707,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         inode, () -> fence.ofInode(inode, () -> opener.truncate(inode, sizeBytes, memo)));
   }
 
-  // ---- content
+  // ---- file data
 
   @Override
   public CompletionStage<Result<Integer>> read(
@@ -866,9 +866,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   /**
-   * Called every second or so. OSDs sync what closes left to them; sizes that nobody flushed are
-   * told to the MRC, for others to see; what was released before it could be flushed is tried
-   * again; an MRC that began anew is told what is open.
+   * Does the periodic work; to be called about once a second. It completes the pending syncs of
+   * closes, reports unflushed sizes to the MRC, retries the flushes of released files, and reports
+   * the opens to a restarted MRC.
    */
   public void report() {
     Guarded.run("opens", opener.atMrc()::tick);

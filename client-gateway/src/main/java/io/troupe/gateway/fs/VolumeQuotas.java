@@ -33,16 +33,16 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
- * The trees and quotas of a volume, for who looks after it. Its methods wait, for minutes in a
- * large volume, and throw an {@link FsException}; each may be repeated after a failure.
+ * Administers the subtrees and quotas of a volume. Its methods block, for minutes in a large
+ * volume, and throw an {@link FsException}; each may be repeated after a failure.
  */
 public final class VolumeQuotas {
-  /** Clients and MRCs have heard of a feature by then. */
+  /** The time within which clients and MRCs learn of a new feature. */
   private static final Duration HEARD = Duration.ofSeconds(3);
 
   private static final Duration POLL = Duration.ofMillis(200);
 
-  /** Through a tree in which others move things about all the time. */
+  /** Bounds the walks of a subtree in which other clients keep moving files. */
   private static final int MOST_WALKS = 10;
 
   /** Hard-linked files per walk: about 60 MB. */
@@ -75,8 +75,8 @@ public final class VolumeQuotas {
   }
 
   /**
-   * Makes a directory a tree, for good: all that is below it counts in it, and nothing is moved or
-   * linked in or out.
+   * Permanently makes a directory the root of a subtree. Everything below it is accounted to it,
+   * and nothing can be moved or linked across its boundary.
    */
   public void enclose(long directory) {
     var unused = record();
@@ -99,8 +99,8 @@ public final class VolumeQuotas {
   }
 
   /**
-   * Has files note their directory that an earlier version has made: without that a gate cannot
-   * tell whether a user may get to them. From {@link Protocol#RESILIENCE} on, the MRCs do this by
+   * Records the parent directory of files that an older release created. A gate needs it to decide
+   * whether a user may reach them. From {@link Protocol#RESILIENCE} on, the MRCs do this by
    * themselves.
    */
   public void noteDirectories() {
@@ -197,7 +197,7 @@ public final class VolumeQuotas {
     }
   }
 
-  /** None of a directory that somebody has removed. */
+  /** Returns empty if the directory was removed. */
   private Optional<DirectoryPage> page(long directory, long after) {
     Result<DirectoryPage> page =
         fs.readDirectory(directory, after, VolumeCommand.MAX_ENCLOSED).toCompletableFuture().join();
@@ -218,8 +218,8 @@ public final class VolumeQuotas {
   }
 
   /**
-   * From when it returns the limit holds, for all that is there. That of a directory makes it a
-   * {@linkplain #enclose tree}.
+   * Sets a quota, which covers existing files and is enforced once this method returns. A directory
+   * quota makes the directory a {@linkplain #enclose subtree}.
    */
   public void set(Account account, Amount limit) throws InterruptedException {
     VolumeRecord known = record();
@@ -233,7 +233,7 @@ public final class VolumeQuotas {
       await(Features.change(cluster, known.name(), VolumeFeature.QUOTAS, true));
       Thread.sleep(HEARD);
     }
-    // The first one lends whatever is asked for as long as it has no limit.
+    // Reverse order: until the first partition has the limit, it lends any amount to the others.
     for (PartitionId partition : known.partitionIds().reversed()) {
       while (!await(
           mrc.<Boolean>ask(partition, r -> new VolumeCommand.SetQuota(account, limit, r)))) {
@@ -241,7 +241,8 @@ public final class VolumeQuotas {
       }
     }
     if (!limit.isNone()) {
-      Thread.sleep(VolumeCommand.ALLOWANCE_VALIDITY); // those that were granted under the old limit
+      // allowances granted under the old limit must expire
+      Thread.sleep(VolumeCommand.ALLOWANCE_VALIDITY);
     }
   }
 

@@ -4,20 +4,20 @@ import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Quota;
 
 /**
- * What {@code statfs(2)} tells.
+ * The result of {@code statfs(2)}.
  *
- * @param totalBytes what the OSDs that are online can take, each byte as often as the volume has it
- * @param freeBytes of it unused
- * @param inodes in use
+ * @param totalBytes the capacity of the online OSDs, divided by the volume's replica count
+ * @param freeBytes the unused part of that capacity
+ * @param inodes the number of inodes in use
  * @param freeInodes how many more a quota allows; {@link Long#MAX_VALUE} without one
  */
 public record VolumeStatistics(long totalBytes, long freeBytes, long inodes, long freeInodes) {
-  /** Without a quota. */
+  /** Creates statistics without an inode quota. */
   public VolumeStatistics(long totalBytes, long freeBytes, long inodes) {
     this(totalBytes, freeBytes, inodes, Long.MAX_VALUE);
   }
 
-  /** As far as that allows, where it leaves less. */
+  /** Applies each limit of the quota that leaves less free than the current values. */
   VolumeStatistics within(Quota quota) {
     Amount limit = quota.limit();
     Amount left = limit.minus(quota.used()).atLeast(Amount.NONE);

@@ -24,9 +24,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * The gate's checks of the requests with which a restricted key defers changes. The gate checks
- * paths, which may lead through several partitions. The MRC authorizes each change as it applies
- * it, by the {@link Restriction} that is attached here.
+ * Authorizes the metadata write-back requests of a restricted key. The gate checks paths, which may
+ * cross several partitions. The MRC authorizes each change as it applies it, by the {@link
+ * Restriction} that is attached here.
  */
 record BatchScreening(Lookout lookout) {
   private Grant grant() {
@@ -37,7 +37,10 @@ record BatchScreening(Lookout lookout) {
     return Identity.of(grant(), OptionalInt.empty());
   }
 
-  /** A claim shows attributes, so it passes without the inodes that the key does not reach. */
+  /**
+   * Removes the inodes that the key cannot reach, because an exclusive delegation reveals
+   * attributes.
+   */
   CompletionStage<Result<VolumeCommand>> screen(VolumeCommand.Claim c) {
     List<Long> asked =
         c.inodes().stream().limit(grant().writes() ? VolumeCommand.MAX_CLAIMED : 0).toList();
@@ -57,7 +60,7 @@ record BatchScreening(Lookout lookout) {
         : ChangeAuthorizer.readOnly();
   }
 
-  /** A key sets quota aside only in accounts that it could also fill. */
+  /** Lets a key reserve quota only in accounts that it could also fill. */
   CompletionStage<Result<VolumeCommand>> screen(VolumeCommand.Allow c) {
     return Steps.then(
         new ChangeAuthorizer(grant(), OptionalInt.empty(), lookout).authorizeWrite(c.inode()),
@@ -110,7 +113,10 @@ record BatchScreening(Lookout lookout) {
     return asked.stream().filter(inode -> !failures.containsKey(inode)).toList();
   }
 
-  /** Returns the inodes that are missing or out of reach; EAGAIN if that is not known of each. */
+  /**
+   * Returns the inodes that are missing or inaccessible. Fails with EAGAIN if any lookup is
+   * inconclusive.
+   */
   private CompletionStage<Result<Map<Long, Errno>>> look(List<Long> inodes) {
     if (grant().seesAll()) {
       return Steps.ok(Map.of());

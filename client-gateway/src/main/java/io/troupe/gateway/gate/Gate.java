@@ -13,7 +13,10 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** A node's gate: what all client connections share. Thread-safe. */
+/**
+ * A node's gate: creates the handler of each client connection, and holds their shared state.
+ * Thread-safe.
+ */
 public final class Gate implements DirectRequests.Guests {
   private final ActorSystem<?> system;
   private final Entities entities;
@@ -28,7 +31,7 @@ public final class Gate implements DirectRequests.Guests {
     this.sessions = new GuestSessions(system, System::nanoTime);
   }
 
-  /** One that ends with the system. */
+  /** Starts a gate that stops with the actor system. */
   public static Gate start(ActorSystem<?> system, Entities entities, Signer signer) {
     Gate gate = new Gate(system, entities, signer);
     system

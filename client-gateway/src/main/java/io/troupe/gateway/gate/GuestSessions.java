@@ -28,17 +28,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stands in for the sessions of guests, which no node can watch or send to: an actor of the same
- * name for each, as long as its guest says that it is there. So a guest has to ask the node that
- * serves. A durable session survives the end of its stand-in, and attaches to the next one.
- * Thread-safe.
+ * Keeps a proxy actor of the same name for each session of a remote client, which nodes can neither
+ * watch nor address directly. The proxy lives while the client sends heartbeats, so a client must
+ * contact the serving node itself. A durable session outlives its proxy, and attaches to the next
+ * one. Thread-safe.
  */
 final class GuestSessions {
   private static final Logger LOG = LoggerFactory.getLogger(GuestSessions.class);
 
   static final Duration TICK = Duration.ofSeconds(1);
 
-  /** Seconds; as long as other clients are waited for. */
+  /** The same timeout as for other clients. */
   private static final int PATIENCE = 10;
 
   private static final int MOST_OF_A_KEY = 4_096;
@@ -81,7 +81,10 @@ final class GuestSessions {
   private final Map<String, StandIn> living = new HashMap<>();
   private final Map<String, Integer> counts = new HashMap<>();
 
-  /** A guest that comes back is to hear of it, and not to get a new one that knows nothing. */
+  /**
+   * Kept so that a returning client learns of the expiry, instead of silently getting an empty
+   * session.
+   */
   private final SequencedMap<String, Ended> ended = new LinkedHashMap<>();
 
   /** Numbers the actors that replace others, whose names may not be free yet. */
@@ -92,7 +95,7 @@ final class GuestSessions {
     this.clock = new TickClock(TICK, nanoClock);
   }
 
-  /** The actor for what a guest names in a request. */
+  /** Returns the proxy for a session address in a client's request. */
   synchronized ActorRef<?> at(String address, Bearer guest, Consumer<SessionNews> tell) {
     Matcher m = ADDRESS.matcher(address);
     if (!m.matches()) {
@@ -168,7 +171,7 @@ final class GuestSessions {
     }
   }
 
-  /** Each second. */
+  /** Expires silent sessions. Called every second. */
   synchronized void tick() {
     clock.tick();
     long oldest = clock.millis() - PATIENCE * 1_000L;

@@ -40,7 +40,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** One connection of a guest: carries out what {@link Vocabulary} and {@link Screening} say. */
+/**
+ * Handles one connection of an untrusted client, enforcing {@link Vocabulary} and {@link
+ * Screening}.
+ */
 record GuestVisit(
     Bearer guest,
     Consumer<SessionNews> tell,
@@ -51,7 +54,7 @@ record GuestVisit(
     GuestSessions sessions,
     OpenWays ways)
     implements DirectRequests.Visit {
-  /** The guest has asked again by then. */
+  /** The client has retried by then. */
   private static final Duration LIMIT = Duration.ofSeconds(5);
 
   private Grant grant() {
@@ -108,7 +111,10 @@ record GuestVisit(
     };
   }
 
-  /** A lock would go with its session at once, and its owner not know. */
+  /**
+   * Returns the session of a lock request. A lock granted to an ended session would be lost at
+   * once, without its owner knowing.
+   */
   static Optional<ActorRef<SessionEvent>> locksOf(RelayCommand command) {
     return switch (Vocabulary.innermost(command)) {
       case VolumeCommand.ClaimLocks c -> Optional.of(c.session());
@@ -163,7 +169,7 @@ record GuestVisit(
     }
   }
 
-  /** Who asks an OSD asks again after ETIMEDOUT, not after EAGAIN. */
+  /** Reports EAGAIN as ETIMEDOUT, because clients retry OSD requests only after the latter. */
   private void toReplica(RelayCommand.ToReplica c, ActorRef<Object> asker) {
     Screening screening =
         new Screening(
@@ -213,7 +219,7 @@ record GuestVisit(
         : Optional.empty();
   }
 
-  /** No capability is given of which the audit log does not know. */
+  /** Issues a capability, but only after the audit log has recorded it. */
   private void use(RelayCommand.Use use, ActorRef<Object> asker) {
     PartitionId partition = use.file().partition();
     Screening screening = screening(partition, Optional.empty());
@@ -246,9 +252,10 @@ record GuestVisit(
   }
 
   /**
-   * What a capability is to allow.
+   * The access that a capability will grant.
    *
-   * @param places one for a file, several for a run of reserved numbers, none for no capability
+   * @param places one placement for a file, several for a range of reserved inode numbers, none if
+   *     no capability is issued
    */
   private record Permit(int rights, List<XLocSet> places) {
     AuditEntry entry(Requester by, FileId file) {
@@ -296,7 +303,9 @@ record GuestVisit(
   }
 
   /**
-   * @param entry of the audit log, should it be denied
+   * Forwards an authorized request, or replies with the failure.
+   *
+   * @param entry the audit log entry to record if access is denied
    */
   private <C> void pass(
       CompletionStage<Result<C>> screened,
@@ -342,7 +351,9 @@ record GuestVisit(
   }
 
   /**
-   * @param maxAge of this node's own records, where those will do for the answer
+   * Creates the authorizer for a request to a partition.
+   *
+   * @param maxAge the staleness that a relaxed read accepts of this node's replica
    */
   private Screening screening(PartitionId asked, Optional<Duration> maxAge) {
     return new Screening(

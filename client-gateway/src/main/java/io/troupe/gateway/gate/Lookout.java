@@ -19,14 +19,17 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Looks at inodes for a guest, and finds those alone that a path could lead it to: their numbers
- * are easy to guess.
+ * Looks up inodes for an untrusted client. Inode numbers are easy to guess, so it returns only
+ * those that the client could reach by a path.
  *
  * @param requiresParents whether all MRCs backfill the parents of old files
  */
 record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways, boolean requiresParents)
     implements ChangeAuthorizer.Inodes {
-  /** As many as PATH_MAX has room for; more are a circle that moves have shown. */
+  /**
+   * The depth that PATH_MAX allows. A longer chain is an apparent cycle caused by concurrent
+   * renames.
+   */
   private static final int DEEPEST = 2_048;
 
   /** See {@link VolumeCommand.GetProtection}. */
@@ -43,7 +46,7 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways, boolea
     return facts.of(new FileId(volume, inode), Name.NONE);
   }
 
-  /** EACCES outside of the guest's tree. */
+  /** Fails with EACCES outside the client's subtree. */
   CompletionStage<Result<Protection>> within(long inode, Name name) {
     return Steps.then(
         facts.of(new FileId(volume, inode), name),
@@ -58,13 +61,15 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways, boolea
                         + grant().place().orElseThrow().label()));
   }
 
-  /** EACCES outside of the guest's tree, and below a directory that the guest may not search. */
+  /**
+   * Fails with EACCES outside the client's subtree, and below a directory that it may not search.
+   */
   @Override
   public CompletionStage<Result<Protection>> find(Identity who, long inode, Name name) {
     return Steps.then(
         within(inode, name),
         found -> {
-          // Another user of the guest may have gone there first, and left its working directory.
+          // The caller may have inherited its working directory from another user of the same key.
           Identity walker = who.isNobody() ? who : Identity.of(grant(), OptionalInt.empty());
           return walker.isRoot()
               ? Steps.ok(found)
@@ -72,7 +77,7 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways, boolea
         });
   }
 
-  /** Answers since when the way to it is known to be open. */
+  /** Checks search permission on all ancestors, and returns the time of the oldest check used. */
   private CompletionStage<Result<Long>> above(Identity who, Protection below, int depth) {
     if (requiresParents && below.lacksParent()) {
       return Steps.failed(
@@ -120,8 +125,9 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways, boolea
   }
 
   /**
-   * The directory of a file that is open and has no name may be gone; a directory has just been
-   * moved.
+   * Handles a failed parent lookup. Access to a file is allowed if its parent is gone, as can
+   * happen to an open unlinked file. All other cases, such as a directory that has just been moved,
+   * give EAGAIN.
    */
   private static CompletionStage<Result<Long>> lost(
       Protection below, Result<Protection> parent, long now) {

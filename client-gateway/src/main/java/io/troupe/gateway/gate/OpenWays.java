@@ -7,15 +7,19 @@ import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Directories that somebody was lately found to get through, with all above them. Thread-safe. */
+/**
+ * Caches the directories that an identity may search, along with all their ancestors. Thread-safe.
+ */
 final class OpenWays {
-  /** With the validity of a capability, less than a minute. */
+  /** Together with a capability's lifetime, this stays below a minute. */
   private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private static final int MOST = 50_000;
 
   /**
-   * @param bearer the id of a key
+   * The cache key.
+   *
+   * @param bearer the id of the client's key
    * @param identity see {@link Identity#name}
    */
   record Way(String bearer, String identity, FileId directory) {}
@@ -27,7 +31,7 @@ final class OpenWays {
     this.nanoClock = nanoClock;
   }
 
-  /** When all of it was seen to be open, if lately. */
+  /** Returns when the whole path was verified, unless that has expired. */
   synchronized OptionalLong since(Way way) {
     Long at = foundAt.get(way);
     return at != null && now() - at < KEPT_NANOS ? OptionalLong.of(at) : OptionalLong.empty();

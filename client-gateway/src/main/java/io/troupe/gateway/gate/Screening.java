@@ -35,8 +35,9 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
 /**
- * What becomes of a guest's request to one volume, which is in its {@link Vocabulary}: it passes,
- * perhaps in another form, or is refused. Pure but for what its {@link Lookout} is told.
+ * Authorizes an untrusted client's request to one volume, after it has passed the {@link
+ * Vocabulary}. The request is accepted, possibly rewritten, or refused. Pure, apart from the reads
+ * of its {@link Lookout}.
  */
 record Screening(Lookout lookout) {
   private static final Name HERE = Name.of(".");
@@ -58,7 +59,7 @@ record Screening(Lookout lookout) {
     return new BatchScreening(lookout);
   }
 
-  /** For the audit log. */
+  /** Returns the requester for the audit log. */
   Requester requester(OptionalInt uid) {
     return new Requester(lookout.guest().name(), grant().userInCluster(uid));
   }
@@ -120,8 +121,8 @@ record Screening(Lookout lookout) {
   }
 
   /**
-   * Without what is not the guest's. The way there does not count: it may lead through partitions
-   * that are away.
+   * Removes the files that the client may not access. Ancestors are not checked, because they may
+   * be in unavailable partitions.
    */
   private CompletionStage<Result<VolumeCommand>> reopen(VolumeCommand.Reopen c) {
     if (c.files().size() > VolumeCommand.MAX_REOPENED) {
@@ -161,7 +162,7 @@ record Screening(Lookout lookout) {
             });
   }
 
-  /** A sync tells nothing, and has to work without an MRC. */
+  /** Always allows a sync, which reveals nothing and must work without an MRC. */
   CompletionStage<Result<ReplicaCommand>> screen(long inode, ReplicaCommand command) {
     return command instanceof ReplicaCommand.Sync || command instanceof ReplicaCommand.SyncOf
         ? Steps.ok(command)
@@ -211,7 +212,8 @@ record Screening(Lookout lookout) {
   }
 
   /**
-   * The root of the guest is its own parent. That a directory is gone is ESTALE, as of the Volume.
+   * Treats the client's root as its own parent. A missing directory gives ESTALE, as it does at the
+   * MRC.
    */
   private CompletionStage<Result<VolumeCommand.Read>> lookup(VolumeCommand.Lookup c) {
     VolumeCommand.Read within =
@@ -269,7 +271,7 @@ record Screening(Lookout lookout) {
             c.session(),
             c.writtenBytes(),
             c.replyTo());
-    // What is open may have been opened by another user.
+    // An open file may have been opened by another user.
     Identity who = c.session().isPresent() ? anybody() : Identity.of(grant(), uidOf(c.attempt()));
     return grant().writes()
         ? Steps.then(
@@ -278,7 +280,7 @@ record Screening(Lookout lookout) {
         : ChangeAuthorizer.readOnly();
   }
 
-  /** Answers with where the content lies, if a capability is to be given for it. */
+  /** Authorizes an open, and returns the file's data locations if a capability is to be issued. */
   CompletionStage<Result<Optional<XLocSet>>> screen(RelayCommand.Use use) {
     boolean writes = (use.rights() & Rights.WRITE) != 0;
     if (use.rights() == 0 || (use.rights() & ~(Rights.READ | Rights.WRITE)) != 0) {
@@ -299,7 +301,7 @@ record Screening(Lookout lookout) {
                 Errno.EACCES));
   }
 
-  /** What the guest gets to see of an answer. */
+  /** Returns the reply as the client may see it. */
   static Object shown(Grant grant, RelayCommand command, Object answer) {
     if (answer instanceof DirectoryNews n && grant.place().isPresent()) {
       return new DirectoryNews(

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * One connection of a trusted client. Nothing is checked. As for a guest, requests for a partition
- * go to this node's own entities, because the client's sessions have their proxies here.
+ * Handles one connection of a trusted client, without authorization. As for an untrusted client,
+ * requests for a partition go to this node's own entities, because the session proxies are here.
  */
 record TrustedVisit(
     Consumer<SessionNews> tell,

@@ -8,10 +8,13 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.RelayCommand;
 
 /**
- * Which messages a client may send at all, and which of them only with a key that has no limits.
+ * Lists the requests that an untrusted client may send, and those that need an unrestricted key.
  */
 final class Vocabulary {
-  /** Who may. */
+  /**
+   * The least privileged sender of a request: any untrusted client ("guest"), one with an
+   * unrestricted key, or a node.
+   */
   enum Speaker {
     ANY_GUEST,
     UNLIMITED_GUEST,
@@ -122,7 +125,7 @@ final class Vocabulary {
     };
   }
 
-  /** Whether a request belongs to deferred changes. */
+  /** Whether a request is part of metadata write-back. */
   static boolean defers(RelayCommand command) {
     return switch (innermost(command)) {
       case VolumeCommand.Claim _,
@@ -135,7 +138,7 @@ final class Vocabulary {
     };
   }
 
-  /** Without what it is wrapped in. */
+  /** Returns the command without its envelopes. */
   static Object innermost(Object command) {
     return switch (command) {
       case RelayCommand.ToVolume c -> innermost(c.command());

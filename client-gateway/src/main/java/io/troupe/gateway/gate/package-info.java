@@ -1,8 +1,9 @@
 /**
- * Where guests, the clients whose keys have a grant, meet the cluster: each node has a {@link
- * io.troupe.gateway.gate.Gate}, and takes nothing else of them but object requests. {@link
- * io.troupe.gateway.gate.Screening} says which requests pass, and in what form, {@link
- * io.troupe.actors.access.Permissions} has the rules of POSIX. What is not named there is refused.
+ * Authorizes the requests of untrusted clients, whose keys have a grant. Apart from object
+ * requests, they reach a node only through its {@link io.troupe.gateway.gate.Gate}. {@link
+ * io.troupe.gateway.gate.Screening} checks and rewrites each request, and {@link
+ * io.troupe.actors.access.Permissions} has the POSIX rules. Anything that is not explicitly allowed
+ * is refused.
  */
 @NullMarked
 package io.troupe.gateway.gate;

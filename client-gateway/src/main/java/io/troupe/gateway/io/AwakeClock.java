@@ -56,7 +56,9 @@ public final class AwakeClock implements AutoCloseable {
     return tick.awakeAt(real.getAsLong());
   }
 
-  /** As {@link Future#get(long, TimeUnit)}, but a standstill counts as one second. */
+  /**
+   * Like {@link Future#get(long, TimeUnit)}, but a suspension of the process counts as one second.
+   */
   public static <T> T await(Future<T> future, long seconds)
       throws ExecutionException, InterruptedException, TimeoutException {
     for (long left = seconds; ; left--) {

@@ -127,7 +127,7 @@ public final class BatchingIo implements ObjectIo {
 
   private void send(OsdId osd, ObjectBatch batch, List<Call> calls) {
     Duration patience = calls.stream().map(this::left).min(Comparator.naturalOrder()).orElseThrow();
-    // In a stage, so that memory which its owner has closed fails no other member.
+    // Encode inside a stage, so that a buffer that its owner has closed fails no other member.
     var unused =
         CompletableFuture.completedFuture(batch)
             .thenApply(ObjectBatch::encode)
@@ -175,7 +175,7 @@ public final class BatchingIo implements ObjectIo {
                 });
   }
 
-  /** Patience counts twice: for the turn in the window, and for the reply. */
+  /** The timeout applies twice: while the request is queued, and while it awaits the reply. */
   private Duration left(Call call) {
     long spent = timer.nanos() - call.begunNanos();
     return Duration.ofNanos(Math.max(1, call.patience().toNanos() - spent / 2));

@@ -20,25 +20,27 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one file's requests to one OSD below what its Replica takes in, and asks again where it
- * refuses one all the same because other clients use the file, too, or where nobody answers. Then
- * the content may have moved to another OSD: EAGAIN says so.
+ * Limits one file's concurrent requests to one OSD to a number that its Replica entity accepts.
+ * Retries a request that times out, or that the OSD refuses because other clients use the file too.
+ * Returns EAGAIN if the data turns out to have migrated to another OSD.
  */
 public final class BoundedIo {
   /** An eighth of the OSD's limit, {@code troupe.osd.max-waiting}, which all clients share. */
   static final int MAX_UNDER_WAY = 125;
 
-  /** Behind those; more are refused. The callers hold their memory. */
+  /**
+   * The queue limit; further requests are refused. The callers own the buffers of queued requests.
+   */
   static final int MAX_WAITING = 4096;
 
-  /** An OSD that is away is asked for again and again: the MRC hears of it once in this time. */
+  /** While an OSD is unreachable, the MRC is asked for the file's location at most this often. */
   private static final long LOOK_NANOS = 1_000_000_000L;
 
   private final ObjectIo below;
   private final Retry retry;
   private final Whereabouts whereabouts;
 
-  /** Some content was found to have moved, so that requests have to look whether theirs has. */
+  /** Set once any migration is detected. Only then do requests check for one. */
   private volatile boolean anyMoved;
 
   private final Map<Key, Gate> gates = new ConcurrentHashMap<>();
@@ -53,29 +55,33 @@ public final class BoundedIo {
     this.whereabouts = whereabouts;
   }
 
-  /** Another one, whose attempts pass a filter. */
+  /** Returns a new instance whose attempts pass through a filter. */
   BoundedIo through(UnaryOperator<ObjectIo> filter) {
     return new BoundedIo(filter.apply(below), retry, whereabouts);
   }
 
   private record Key(FileId file, OsdId osd) {}
 
-  /** Changed only while the map computes its key; gone when nothing is under way. */
+  /** Modified only inside the map's compute calls, and removed when no request is in flight. */
   private static final class Gate {
     int underWay;
     boolean draining;
 
-    /** From this view of the file on the OSD has nothing of it; 0 where none is known. */
+    /**
+     * The version of the file's location from which on the OSD has none of its data; 0 if unknown.
+     */
     int movedIn;
 
-    /** When it was asked whether there is one. */
+    /** When the location was last requested. */
     long lookedAt;
 
     final Queue<Waiting> waiting = new ArrayDeque<>(0);
   }
 
   /**
-   * @param claimed by whoever sends it, or lets it fail because it waited too long
+   * A request that may have to wait for a slot.
+   *
+   * @param claimed set by the thread that sends the request or times it out
    */
   private record Waiting(
       ObjectRequest request,
@@ -90,10 +96,10 @@ public final class BoundedIo {
   }
 
   /**
-   * Reads into the memory or writes it, by the request's kind. What has failed is not carried out
-   * any more.
+   * Reads or writes the buffer, depending on the request's kind. A failed request is never executed
+   * later.
    *
-   * @param memory of the request's length; belongs to the call until the stage completes
+   * @param memory has the request's length, and belongs to the call until the stage completes
    */
   public CompletionStage<Result<Transfer>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory) {
@@ -165,7 +171,7 @@ public final class BoundedIo {
     }
   }
 
-  /** Keeps its place among those under way while it waits for an OSD that is busy or away. */
+  /** Sends a request, which keeps its slot while it waits for a busy or unreachable OSD. */
   private void send(Key key, Waiting w) {
     retry
         .whileAwayOrBusy(
@@ -174,8 +180,8 @@ public final class BoundedIo {
                 anyMoved && hasMoved(key, w.request().viewVersion())
                     ? CompletableFuture.completedFuture(
                         Result.failed(Errno.EAGAIN, "the content has moved from OSD " + key.osd()))
-                    // Half for its turn and half for the OSD: so that does not begin it after the
-                    // end.
+                    // Half for the queue and half for the OSD, which thus never starts the request
+                    // after the deadline.
                     : below.transfer(key.osd(), w.request(), w.memory(), left.dividedBy(2)))
         .whenComplete(
             (result, failure) -> {
@@ -188,7 +194,7 @@ public final class BoundedIo {
             });
   }
 
-  /** Asked when an attempt has failed. */
+  /** Called after a failed attempt. Looks up the file's location if the OSD is unreachable. */
   private boolean isThereOrLooks(Key key) {
     boolean isThere = below.isThere(key.osd());
     if (!isThere && isToBeLookedFor(key)) {
@@ -262,8 +268,8 @@ public final class BoundedIo {
   }
 
   /**
-   * One thread at a time takes from the queue, in a loop: answers that come at once would else nest
-   * as deep as the queue is long.
+   * One thread at a time drains the queue in a loop. Immediate replies would otherwise recurse as
+   * deep as the queue is long.
    */
   private @Nullable Waiting next(Key key) {
     Waiting[] next = new Waiting[1];
@@ -289,7 +295,7 @@ public final class BoundedIo {
         });
   }
 
-  /** Files and OSDs that something is under way to. */
+  /** Returns the number of file and OSD pairs that have requests in flight. */
   int active() {
     return gates.size();
   }

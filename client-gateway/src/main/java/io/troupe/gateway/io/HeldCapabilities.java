@@ -22,18 +22,18 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The capabilities of a guest, for the files that it has used lately. Each is asked for anew before
- * its end, while it is in use. Thread-safe.
+ * Caches an untrusted client's capabilities for recently used files. A capability that is in use is
+ * renewed before it expires. Thread-safe.
  */
 public final class HeldCapabilities {
   private static final int MOST = 8_192;
   private static final long RENEW_NANOS = Capability.VALIDITY.dividedBy(2).toNanos();
   private static final long USE_NANOS = Capability.VALIDITY.minusSeconds(5).toNanos();
 
-  /** One, and the nodes that have seen it. */
+  /** A capability, and the nodes to which it has been presented. */
   record Held(byte[] signed, Capability says, long askedNanos, Set<Seen> seenBy) {}
 
-  /** A node keeps one apart for each set. */
+  /** Includes the OSD id, because a node stores capabilities separately for each replica set. */
   record Seen(OsdId osd, Optional<NodeId> node) {}
 
   private record Subject(FileId file, int right) {}
@@ -48,7 +48,7 @@ public final class HeldCapabilities {
     this.timer = timer;
   }
 
-  /** Asks the gate once whether a file may be opened so, and keeps what comes. */
+  /** Asks the gate to authorize an open, without retries, and caches the returned capability. */
   public CompletionStage<Result<Done>> open(FileId file, OptionalInt uid, int rights) {
     return ask(file, uid, rights).thenApply(result -> result.map(found -> Done.DONE));
   }
@@ -81,7 +81,7 @@ public final class HeldCapabilities {
     return Optional.ofNullable(held.get(subject));
   }
 
-  /** An OSD has refused it. */
+  /** Drops a capability that an OSD has refused. */
   synchronized void forget(Held refused) {
     subjects(refused).forEach(subject -> held.remove(subject, refused));
   }
@@ -95,7 +95,10 @@ public final class HeldCapabilities {
                     .mapToObj(right -> new Subject(file, right)));
   }
 
-  /** One for that view or a later one. EAGAIN where the MRC does not answer. */
+  /**
+   * Returns a capability for that location version or a later one; EAGAIN if the MRC does not
+   * reply.
+   */
   CompletionStage<Result<Held>> of(FileId file, int right, int view) {
     Subject subject = new Subject(file, right);
     long now = timer.nanos();

@@ -9,21 +9,25 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Carries one request to an OSD. Thread-safe; failures are values. {@link StripedIo} cuts a range
- * into requests, {@link BoundedIo} holds them back and repeats them, {@link StreamedIo} sends them.
+ * Sends one request to an OSD. Thread-safe; failures are values. {@link StripedIo} splits a range
+ * into requests, {@link BoundedIo} throttles and retries them, and {@link StreamedIo} sends them.
  */
 public interface ObjectIo {
   /**
-   * Reads into the memory or writes it, by the request's kind. ETIMEDOUT where nobody answered.
+   * Reads or writes the buffer, depending on the request's kind. Returns ETIMEDOUT if no reply
+   * comes.
    *
-   * @param memory of the request's length; belongs to the call until the stage completes
-   * @param patience for so long it may wait for its turn, and then for the OSD, which does not
-   *     begin it after that
+   * @param memory has the request's length, and belongs to the call until the stage completes
+   * @param patience applies twice, in the send queue and then at the OSD, which does not start the
+   *     request later
    */
   CompletionStage<Result<Transfer>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience);
 
-  /** Whether the OSD was heard of just now: then it is slow, where it does not answer, not away. */
+  /**
+   * Whether the OSD has responded recently, so that a missing reply means slow rather than
+   * unreachable.
+   */
   default boolean isThere(OsdId osd) {
     return false;
   }

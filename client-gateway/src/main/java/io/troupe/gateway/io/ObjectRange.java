@@ -11,7 +11,7 @@ import java.util.List;
  */
 public record ObjectRange(long object, int offsetInObject, int length, int offsetInRange) {
   /**
-   * Cuts a range at the borders of objects; in order, without gaps, together the whole range.
+   * Splits a range at object boundaries. The parts are in order and cover the whole range.
    *
    * @param offset not negative
    * @param length may be 0

@@ -20,19 +20,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Large reads of what several OSDs have: the one that serves it may name another, from which the
- * bytes are fetched. Whatever goes wrong there, the first one is asked again, and answers itself.
+ * Performs large reads from a replica set, whose master may redirect the client to another replica.
+ * After any failure at that replica, the master is asked again and returns the data itself.
  *
- * @param view the newest of the DIR
+ * @param view supplies the DIR's latest view
  */
 record ReferredReads(Supplier<DirectoryView> view, ObjectStreamClient streams) {
   /**
-   * For its turn, and as long for the OSD: more than a disk takes that is not overwhelmed, and
-   * little beside what programs wait for one that is away.
+   * Applies in the queue and again at the OSD. It suffices for a disk that is not overloaded, and
+   * is short compared with the wait for an unreachable OSD.
    */
   private static final Duration PATIENCE = Duration.ofMillis(300);
 
-  /** Asks the OSD that serves the content. */
+  /** Sends a request to the set's master. */
   @FunctionalInterface
   interface Master {
     CompletionStage<Result<Transfer>> ask(ObjectRequest request, Duration patience);
@@ -44,9 +44,9 @@ record ReferredReads(Supplier<DirectoryView> view, ObjectStreamClient streams) {
   }
 
   /**
-   * Reads into the memory.
+   * Reads into the buffer.
    *
-   * @param at where the OSD is that serves the set
+   * @param at the endpoint of the set's master
    */
   CompletionStage<Result<Transfer>> read(
       int set,
@@ -66,7 +66,7 @@ record ReferredReads(Supplier<DirectoryView> view, ObjectStreamClient streams) {
               }
               Again again =
                   (step, about) -> {
-                    // It is for the turn, and once more for the answer.
+                    // The timeout applies twice: in the queue, and for the reply.
                     long left = patience.toNanos() - (System.nanoTime() - begun) / 2;
                     return master.ask(
                         saying(request, step, about), Duration.ofNanos(Math.max(1, left)));
@@ -77,7 +77,7 @@ record ReferredReads(Supplier<DirectoryView> view, ObjectStreamClient streams) {
             });
   }
 
-  /** Asks the first one once more, in the time that is left. */
+  /** Asks the master again, within the remaining time. */
   @FunctionalInterface
   private interface Again {
     CompletionStage<Result<Transfer>> ask(Referral.Step step, long about);
@@ -94,7 +94,7 @@ record ReferredReads(Supplier<DirectoryView> view, ObjectStreamClient streams) {
         .flatMap(s -> s.record().stream());
   }
 
-  /** The OSD of the set that is on this host, if the one that serves it is not. */
+  /** Returns the number of a member on this host; 0 if there is none, or if the master is local. */
   private long near(int set, StreamEndpoint master) {
     if (streams.isNear(master)) {
       return 0;
@@ -114,7 +114,7 @@ record ReferredReads(Supplier<DirectoryView> view, ObjectStreamClient streams) {
     if (there.isEmpty()) {
       return again.ask(Referral.Step.MISSED, member);
     }
-    if (!streams.hears(there.get())) { // the next one need not wait until there is a connection
+    if (!streams.hears(there.get())) { // do not wait for the connection; a later read can use it
       return again.ask(Referral.Step.MISSED, 0);
     }
     return to.fetch(

@@ -15,13 +15,13 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * How long and how often what may succeed later is tried again: at intervals that double, as long
- * as the limits allow. Time in which this process is suspended does not count.
+ * Retries transient failures with exponential backoff, within time limits. Time in which this
+ * process is suspended does not count.
  *
- * @param limit for somebody who is not there
- * @param longest in all, for somebody who is there and does not get on: behind a slow disk, say,
- *     where a program expects to wait and no error
- * @param isHard it is never given up; the limit is that of each attempt
+ * @param limit the timeout for an unreachable peer
+ * @param longest the total timeout for a peer that is alive but makes no progress, for example on a
+ *     slow disk, where a program expects a delay rather than an error
+ * @param isHard whether to retry forever; {@code limit} then applies to each attempt
  */
 public record Retry(Timer timer, Duration limit, Duration longest, boolean isHard) {
   /** About the time in which an OSD carries a few requests out. */
@@ -29,12 +29,12 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
 
   private static final Duration LONGEST = Duration.ofMillis(250);
 
-  /** One that is given up. */
+  /** Creates a policy that eventually gives up. */
   public Retry(Timer timer, Duration limit, Duration longest) {
     this(timer, limit, longest, false);
   }
 
-  /** Whoever is there counts as if he was not. */
+  /** Creates a policy with the same timeout for live and unreachable peers. */
   public Retry(Timer timer, Duration limit) {
     this(timer, limit, limit);
   }
@@ -42,20 +42,20 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
   private static final Set<Errno> AWAY_OR_BUSY =
       EnumSet.of(Errno.EBUSY, Errno.EREMCHG, Errno.ETIMEDOUT);
 
-  /** One request, from its first attempt on. */
+  /** The retry state of one request. */
   public final class Tries {
     private final long begun = timer.awakeNanos();
     private final BooleanSupplier isThere;
     private Duration next = FIRST;
 
-    /** When whoever is asked was there the last time. */
+    /** When the peer was last known to be alive. */
     private volatile long seen = begun;
 
     private Tries(BooleanSupplier isThere) {
       this.isThere = isThere;
     }
 
-    /** How long they may still go on; not negative. */
+    /** Returns the time left for attempts, which is never negative. */
     Duration left() {
       if (isHard) {
         return limit;
@@ -65,23 +65,23 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
       return Duration.ofNanos(Math.max(0, left));
     }
 
-    /** Looks whether whoever is asked is there. */
+    /** Restarts the unreachability timeout if the peer is alive. */
     void look() {
       if (isThere.getAsBoolean()) {
         answered();
       }
     }
 
-    /** Whoever is asked has just said something. */
+    /** Records that the peer has just replied. */
     public void answered() {
       seen = timer.awakeNanos();
     }
 
     /**
-     * Runs the action later, the last time when the limit is reached: what was sent before may be
-     * carried out until then, and whoever asked is not to be told earlier that it failed.
+     * Schedules a retry, the last one at the deadline. An earlier attempt may be executed until
+     * then, so the caller must not see a failure sooner.
      *
-     * @return false: it was too late, and it is not run
+     * @return false if the deadline has passed
      */
     boolean againUntilTheEnd(Runnable action) {
       look();
@@ -93,7 +93,7 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
       return true;
     }
 
-    /** Runs the action later, unless it is too late; then it is not run, and false returned. */
+    /** Schedules a retry; returns false instead if it would come after the deadline. */
     public boolean again(Runnable action) {
       look();
       if (next.compareTo(left()) > 0) {
@@ -118,13 +118,12 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
   }
 
   /**
-   * Repeats an attempt while it fails with EBUSY, since who is asked has refused it unread and has
-   * room in a moment, with EREMCHG, since another one is to be asked, or with ETIMEDOUT, since
-   * nobody answered and somebody may be back soon. EIO where that takes too long, since no caller
-   * of a file system expects those there.
+   * Retries while an attempt fails with EBUSY (the peer refused it unread), EREMCHG (another member
+   * serves) or ETIMEDOUT (no reply). Returns EIO after the timeout, because file system callers do
+   * not expect those errors.
    *
-   * @param isThere whether whoever is asked was heard of just now
-   * @param attempt is told how much time there is left for it
+   * @param isThere whether the peer has responded recently
+   * @param attempt receives the remaining time
    */
   <T> CompletionStage<Result<T>> whileAwayOrBusy(
       BooleanSupplier isThere, Function<Duration, CompletionStage<Result<T>>> attempt) {
@@ -135,12 +134,12 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
   }
 
   /**
-   * The same for what may take long, while a question or its answer may be lost: it is asked again
-   * at intervals, and whichever is answered first counts. Who would give up the earlier ones may
-   * never hear of somebody who needs longer than an interval each time.
+   * Like {@link #whileAwayOrBusy}, for a slow request that may be lost. It is resent at intervals,
+   * and the first reply counts. Earlier attempts stay open, because the peer may always need longer
+   * than an interval.
    *
-   * @param interval until the next question, by how long ago the first one was asked
-   * @param isThere whether whoever is asked was heard of just now
+   * @param interval maps the time since the first attempt to the delay until the next
+   * @param isThere whether the peer has responded recently
    */
   public <T> CompletionStage<Result<T>> untilOneIsAnswered(
       UnaryOperator<Duration> interval,
@@ -168,16 +167,16 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
     timer.after(interval.apply(Duration.ofNanos(timer.awakeNanos() - tries.begun)), next);
   }
 
-  /** Repeats an attempt while it fails with EAGAIN; EIO where that does not end in time. */
+  /** Retries while an attempt fails with EAGAIN; returns EIO after the timeout. */
   public <T> CompletionStage<Result<T>> whileUnanswered(
       Supplier<CompletionStage<Result<T>>> attempt) {
     return whileUnanswered(() -> false, attempt);
   }
 
   /**
-   * The same.
+   * Retries on EAGAIN, with the longer timeout while the peer waits for live servers.
    *
-   * @param isThere whether those were heard of just now for whom the one who is asked waits
+   * @param isThere whether the servers for which the peer waits have responded recently
    */
   public <T> CompletionStage<Result<T>> whileUnanswered(
       BooleanSupplier isThere, Supplier<CompletionStage<Result<T>>> attempt) {
@@ -195,7 +194,7 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
     try {
       answer = attempt.get();
     } catch (RuntimeException e) {
-      // On a timer's thread nobody else would tell the caller.
+      // On a timer's thread, the exception would not reach the caller.
       done.completeExceptionally(e);
       return;
     }

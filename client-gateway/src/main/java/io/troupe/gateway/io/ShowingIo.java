@@ -14,13 +14,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * That of a guest with a limited key: shows an OSD the capability for a file before it asks for any
- * of it.
+ * The OSD transport of an untrusted client with a restricted key. It presents a file's capability
+ * to an OSD before it sends requests for that file.
  */
 public record ShowingIo(
     ObjectIo below, ClusterPort cluster, HeldCapabilities capabilities, Timer timer)
     implements ObjectIo {
-  /** An OSD may have forgotten it, and then the MRC that has signed it may be gone. */
+  /** An OSD may have dropped the capability, and the MRC that signed it may then be gone. */
   private static final int TRIES = 3;
 
   @Override
@@ -83,7 +83,8 @@ public record ShowingIo(
                   held.seenBy().add(by);
                   return send(held, by);
                 }
-                // The OSD does not reach who has signed it: another MRC may serve by now.
+                // The OSD cannot reach the MRC that signed the capability; another MRC may be
+                // master by now.
                 Optional<String> unchecked =
                     shown instanceof Result.Failed<Transfer> f && f.errno() == Errno.EAGAIN
                         ? Optional.of(f.detail())
@@ -105,13 +106,13 @@ public record ShowingIo(
               result -> {
                 if (result instanceof Result.Failed<Transfer> f
                     && (f.errno() == Errno.EACCES || f.errno() == Errno.ETIMEDOUT)) {
-                  held.seenBy().remove(by); // it may have been started anew
+                  held.seenBy().remove(by); // the OSD may have restarted
                 }
                 return result;
               });
     }
 
-    /** Patience is for the turn, and once more for the answer. */
+    /** The timeout applies twice: in the queue, and for the reply. */
     private Duration left() {
       return Duration.ofNanos(Math.max(1, patience.toNanos() - (io.timer.nanos() - begun) / 2));
     }

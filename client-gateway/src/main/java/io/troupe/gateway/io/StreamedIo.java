@@ -19,12 +19,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Over the object streams, to where the DIR's view says that an OSD listens. */
+/** Sends requests over object streams, to the OSD endpoints in the DIR's view. */
 public final class StreamedIo implements ObjectIo {
   private final ClusterPort cluster;
   private final ObjectStreamClient streams;
 
-  /** Members of sets that have left a request unanswered, and were not heard of since. */
+  /** Replica set members that left a request unanswered, and have not responded since. */
   private final Set<NodeId> silent = ConcurrentHashMap.newKeySet();
 
   public StreamedIo(ClusterPort cluster, ObjectStreamClient streams) {
@@ -53,7 +53,7 @@ public final class StreamedIo implements ObjectIo {
     ReferredReads.Master master =
         (r, left) -> ofSet(osd, node.get(), endpoint.get(), r, memory, left);
     ObjectRequest ofSet = request.of(osd.set());
-    // A segment has the blocks of many files.
+    // A restricted key is not redirected, because a segment has the blocks of many files.
     return ReferredReads.isFor(request) && !cluster.isLimited()
         ? new ReferredReads(cluster::view, streams)
             .read(osd.set(), endpoint.get(), ofSet, memory, patience, master)
@@ -61,8 +61,8 @@ public final class StreamedIo implements ObjectIo {
   }
 
   /**
-   * Nobody waits for a connection to such a member, which is made beside: another one may serve
-   * long before that has failed.
+   * Requests do not wait for a silent member, which is reconnected in the background: another
+   * member may become master long before that attempt fails.
    */
   private boolean isSilent(NodeId member, StreamEndpoint endpoint) {
     if (!silent.contains(member)) {
@@ -91,7 +91,7 @@ public final class StreamedIo implements ObjectIo {
           if (errno == Errno.ETIMEDOUT) {
             silent.add(node);
           }
-          // An OSD of an earlier version says EBUSY where it does not serve.
+          // An OSD of an older release replies EBUSY if it is not the master.
           if (errno == Errno.EREMCHG || errno == Errno.EBUSY || errno == Errno.ETIMEDOUT) {
             cluster.refused(osd, node);
           }
@@ -102,7 +102,7 @@ public final class StreamedIo implements ObjectIo {
   @Override
   public boolean isThere(OsdId osd) {
     DirectoryView view = cluster.view();
-    // The rest of a set without a majority answers pings, and waits for no disk: none can serve.
+    // The remaining members of a set without a quorum answer pings, but none of them can serve.
     boolean lacksMajority =
         osd.isSet() && view.set(osd.set()).filter(s -> view.spare(s) < 0).isPresent();
     return !lacksMajority

@@ -28,7 +28,7 @@ public final class StripedIo {
     this.objects = objects;
   }
 
-  /** Another one to the same OSDs, in which each attempt of a request passes a filter. */
+  /** Returns a new instance in which each attempt of a request passes through a filter. */
   public StripedIo through(UnaryOperator<ObjectIo> filter) {
     return new StripedIo(objects.through(filter));
   }
@@ -38,13 +38,13 @@ public final class StripedIo {
     return objects.isThere(osd);
   }
 
-  /** Learns of the parts of a transfer, each to one OSD, before the whole is done. */
+  /** Observes the object requests of a transfer before the whole transfer completes. */
   public interface Parts {
     /**
-     * One was just sent.
+     * Called just after a request is sent.
      *
-     * @param memory the part's, for as long as this takes
-     * @return is told the answer
+     * @param memory the request's data, valid for the duration of this call
+     * @return a callback for the reply
      */
     Consumer<Result<Transfer>> sent(OsdId osd, ObjectRequest request, MemorySegment memory);
   }
@@ -83,11 +83,11 @@ public final class StripedIo {
   }
 
   /**
-   * Writes the whole segment at the offset if the file ends there, as far as the OSDs know.
+   * Writes the whole segment at the offset if the OSDs agree that the file ends there.
    *
    * @param writer see {@link ObjectRequest.Append}
-   * @return the offset; or another one, at which it is to be tried: in the same object it is kept
-   *     free there for this number, else it is to have another one
+   * @return the offset, or another offset at which to retry. An offset in the same object is
+   *     reserved for this append number; otherwise the retry needs a new number
    */
   public CompletionStage<Result<Long>> append(
       FileId file,
@@ -133,7 +133,9 @@ public final class StripedIo {
                     : CompletableFuture.completedFuture(begun));
   }
 
-  /** The first failure, or the first place that somebody else has. */
+  /**
+   * Sends the remaining parts. Returns the first failure, or the first reply with another offset.
+   */
   private static CompletionStage<Result<Long>> rest(
       long offset,
       List<ObjectRange> ranges,
@@ -158,7 +160,10 @@ public final class StripedIo {
         .thenApply(result -> result.map(t -> ObjectPosition.offset(t.end(), objectSizeBytes)));
   }
 
-  /** What is told when it was sent costs it no time; who hears the answer from here comes later. */
+  /**
+   * Calls the observer after sending, so that it adds no latency. It sees the reply before the
+   * caller.
+   */
   private CompletionStage<Result<Transfer>> send(
       OsdId osd, ObjectRequest request, MemorySegment memory, Parts told) {
     CompletionStage<Result<Transfer>> answer = objects.transfer(osd, request, memory);

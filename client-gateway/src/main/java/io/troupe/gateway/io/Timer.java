@@ -5,12 +5,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Time that passes, and what is to be done later. */
+/** A monotonic clock with a scheduler for delayed actions. */
 public interface Timer {
-  /** Of no particular origin. */
+  /** Returns the time since an arbitrary origin. */
   long nanos();
 
-  /** As {@link #nanos}, without this process's own standstills. For timeouts, never for leases. */
+  /**
+   * Like {@link #nanos}, without the time in which this process was suspended. For timeouts, never
+   * for leases.
+   */
   default long awakeNanos() {
     return nanos();
   }

@@ -7,13 +7,13 @@ import io.troupe.actors.id.FileId;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Says on which OSDs the content of a file is now, for who gets no answer from one of them. */
+/** Finds the OSDs that currently store a file, for a client that gets no reply from one of them. */
 @FunctionalInterface
 public interface Whereabouts {
-  /** Of who has nobody to ask. */
+  /** A locator that always fails, for a client without an MRC to ask. */
   Whereabouts UNKNOWN =
       file -> CompletableFuture.completedFuture(Result.failed(Errno.EAGAIN, "nobody is asked"));
 
-  /** Asks once. */
+  /** Looks up the location, without retries. */
   CompletionStage<Result<XLocSet>> of(FileId file);
 }

@@ -28,6 +28,7 @@ import java.util.UUID;
  *   | term | holder |
  * </pre>
  *
+ * A rank is the OSD's sequence number of a write, and the term is the number of a delegation lease.
  * The process may die between any two stores. So the state is stored after the fields that it makes
  * valid, and the length after the data.
  */
@@ -60,7 +61,7 @@ public final class JournalEntry {
   private static final VarHandle INT = JAVA_INT.varHandle();
   private static final VarHandle LONG = JAVA_LONG.varHandle();
 
-  /** What the next process has to do with an entry. */
+  /** Determines how the next process recovers an entry. */
   public enum State {
     /** Nothing: the write has not returned to the application, or is synced. */
     UNUSED(0),
@@ -133,7 +134,7 @@ public final class JournalEntry {
     return pages * WriteJournal.PAGE_BYTES;
   }
 
-  /** Copies bytes behind the data; they must fit the capacity. */
+  /** Appends bytes to the data; they must fit the capacity. */
   public void append(MemorySegment bytes) {
     slab.data(page, capacityBytes()).asSlice(lengthBytes, bytes.byteSize()).copyFrom(bytes);
     setLength(lengthBytes + (int) bytes.byteSize());
@@ -240,7 +241,8 @@ public final class JournalEntry {
   }
 
   /**
-   * Records the term in which the MRC keeps other clients from the file until this write is sent.
+   * Records the delegation lease under which the MRC keeps other clients from the file until this
+   * write is sent.
    *
    * @param number 0 for none
    */
@@ -248,7 +250,7 @@ public final class JournalEntry {
     LONG.setRelease(record, TERM, number);
   }
 
-  /** Records the mount that has the term. */
+  /** Records the mount that holds the lease. */
   public void setHolder(long id) {
     record.set(JAVA_LONG, HOLDER, id);
   }

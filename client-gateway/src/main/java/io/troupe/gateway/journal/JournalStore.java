@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Where the mounts of one volume on this machine keep their write journals. */
+/** Stores the write journals of one volume's mounts on this machine. */
 public interface JournalStore {
   /** Creates the journal file of a mount; empty if that fails. */
   Optional<JournalFile> create(long holder);

@@ -102,7 +102,7 @@ public final class WriteJournal {
     return Math.max(1, Math.ceilDiv(bytes, PAGE_BYTES));
   }
 
-  /** An entry without data that can hold so many bytes; empty if the journal is full. */
+  /** Allocates an entry with that capacity and no data; returns empty if the journal is full. */
   public synchronized Optional<JournalEntry> allocate(int capacityBytes) {
     if (isClosed) {
       return Optional.empty();

@@ -25,43 +25,49 @@ import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
 /**
- * The locks that programs have by one client. Whose those of a file are the client tells by itself
- * as long as nobody else locks the file; then the MRC does ({@link SharedFile}). Thread-safe.
+ * Manages the file locks of one client's programs. The client grants a file's locks locally while
+ * no other client locks that file; otherwise the MRC grants them ({@link SharedFile}). Thread-safe.
  */
 public final class ClientLocks {
-  /** Who has just closed a locked file may still be on the way to give the lock back. */
+  /** A program that has just closed a locked file may still be releasing its lock. */
   private static final Duration SHORTLY = Duration.ofMillis(5);
 
   /**
-   * Before the MRC is asked again that has not answered, or knows not yet what others have; each
-   * time twice as long.
+   * The initial backoff if the MRC does not reply, or does not know all clients' locks yet. It
+   * doubles.
    */
   private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
 
   private static final int LONGEST_PAUSE = 5;
 
-  /** A client that is gone is given up after some seconds, and an MRC that began anew waits. */
+  /** Allows for the eviction of a dead client, and for the grace period of a restarted MRC. */
   private static final long PATIENCE_NANOS = Duration.ofSeconds(30).toNanos();
 
-  /** Of calls of {@link #tick}: an MRC that began anew has to hear of locks in time. */
+  /**
+   * The interval in ticks between reports of held locks, so that a restarted MRC learns of them in
+   * time.
+   */
   private static final int TOLD_EACH = 4;
 
   private final LockPort port;
   private final Timer timer;
 
-  /** Each MRC that takes over waits anew for what clients have: patience begins anew with it. */
+  /** Each new MRC has its own grace period for lock reports, so the timeout restarts with it. */
   private long begunAnewNanos;
 
   private final AtomicLong numbers = new AtomicLong();
 
-  // Under the lock of this.
+  // Guarded by this.
   private final LockTable<Waiter> alone = new LockTable<>(this::granted);
   private final Map<Long, SharedFile<Waiter>> shared = new HashMap<>();
 
-  /** By request: who waits for something else than a lock, as for the MRC's answer to a claim. */
+  /**
+   * By request id, the requests that wait for something other than a lock, such as the reply to a
+   * claim.
+   */
   private final Map<Long, Waiter> claiming = new HashMap<>();
 
-  /** Answers that are due when the lock is given back. */
+  /** Callbacks to run after the monitor is released. */
   private List<Runnable> due = new ArrayList<>();
 
   private int ticks;
@@ -71,10 +77,9 @@ public final class ClientLocks {
 
   private volatile LongConsumer onLost = inode -> {};
 
-  /** Spares closes the lock where nobody locks anything. */
+  /** Lets closes skip the monitor until the first lock is requested. */
   private volatile boolean used;
 
-  /** Without any. */
   public ClientLocks(LockPort port, Timer timer) {
     this.port = port;
     this.timer = timer;
@@ -85,7 +90,7 @@ public final class ClientLocks {
     due.add(() -> w.answer().complete(Result.ok(w.mayHaveChanged())));
   }
 
-  /** Runs under the lock of this, then gives the answers that follow from it. */
+  /** Runs an action under the monitor, and the resulting callbacks outside it. */
   private void with(Runnable action) {
     List<Runnable> now;
     synchronized (this) {
@@ -97,11 +102,11 @@ public final class ClientLocks {
   }
 
   /**
-   * Sets a lock of an open file.
+   * Acquires a lock on an open file.
    *
-   * @param waits as long as it takes; else EAGAIN where somebody has it
-   * @param request names the request for {@link #giveUp}
-   * @return whether the file may have changed since this client looked last
+   * @param waits whether to wait indefinitely; otherwise a conflict returns EAGAIN
+   * @param request identifies the request for {@link #giveUp}
+   * @return whether the file may have changed since this client last saw it
    */
   public CompletionStage<Result<Boolean>> lock(long inode, Lock lock, boolean waits, long request) {
     used = true;
@@ -149,7 +154,7 @@ public final class ClientLocks {
             return;
           }
           if (!claiming.remove(w.request(), w)) {
-            return; // it was taken back
+            return; // the request was cancelled
           }
           switch (claimed) {
             case Result.Ok<Boolean>(Boolean changed) ->
@@ -165,7 +170,7 @@ public final class ClientLocks {
     pump(w.inode());
   }
 
-  // ---- files that nobody else locks
+  // ---- files that no other client locks
 
   private void set(Waiter w) {
     SharedFile<Waiter> file = shared.get(w.inode());
@@ -174,7 +179,7 @@ public final class ClientLocks {
       return;
     }
     if (!file.isNew()) {
-      port.share(w.inode()); // the claim may have come behind that
+      port.share(w.inode()); // the claim may have been granted after the file became shared
     }
     place(w);
   }
@@ -183,7 +188,7 @@ public final class ClientLocks {
     Lock lock = w.lock();
     boolean flock = lock.owner().flock();
     if (flock && !alone.has(w.inode(), lock)) {
-      // As flock(2) has it: who changes a lock gives it back first.
+      // As in flock(2), converting a lock releases it first.
       alone.unlock(w.inode(), lock.owner(), 0, Long.MAX_VALUE);
     }
     LockTable.Answer answer =
@@ -207,11 +212,11 @@ public final class ClientLocks {
     due.add(() -> w.answer().complete(Result.failed(why)));
   }
 
-  /** Who does not want to wait has waited long enough. */
+  /** Fails a non-blocking request whose short grace period has ended. */
   private void refuse(Waiter w) {
     with(
         () -> {
-          SharedFile<Waiter> file = shared.get(w.inode()); // it may be since
+          SharedFile<Waiter> file = shared.get(w.inode()); // the file may have become shared
           List<Waiter> gone = file == null ? alone.giveUp(w::equals) : file.giveUp(w::equals);
           gone.forEach(g -> refused(g, Errno.EAGAIN));
         });
@@ -237,7 +242,7 @@ public final class ClientLocks {
     }
   }
 
-  /** The files that have locks or are shared. */
+  /** Returns the files that have local locks, or whose locks the MRC grants. */
   public synchronized List<Long> files(LongPredicate which) {
     return Stream.concat(alone.inodes().stream(), shared.keySet().stream())
         .filter(which::test)
@@ -249,7 +254,7 @@ public final class ClientLocks {
     onLost = listener;
   }
 
-  /** The MRC has none of this client's locks on the file. */
+  /** Handles the MRC's revocation of all of this client's locks on the file. */
   public void revoked(long inode) {
     with(
         () -> {
@@ -268,13 +273,16 @@ public final class ClientLocks {
 
   // ---- files that others lock, too
 
-  /** From now on the MRC tells whose the locks of the file are. */
+  /** Transfers the granting of the file's locks to the MRC. */
   private SharedFile<Waiter> share(long inode) {
     used = true;
     return shared.computeIfAbsent(inode, i -> new SharedFile<>(alone.take(inode)));
   }
 
-  /** Somebody wants locks of a file, or there is news for who does. */
+  /**
+   * Handles the MRC's notice that another client wants locks on the file, or that a request may
+   * proceed.
+   */
   public void heard(long inode) {
     with(() -> shareIfOpen(inode));
     pump(inode);
@@ -315,8 +323,8 @@ public final class ClientLocks {
   }
 
   /**
-   * Tells the MRC what is new, if that is not under way. Others may be given next what this client
-   * had, or a weaker lock beside its own: before that they can see what it has written.
+   * Sends the changed lock state to the MRC, unless an update is in flight. Publishes this client's
+   * writes first if the update may let other clients acquire a released or downgraded lock.
    */
   private void pump(long inode) {
     Optional<SharedFile.Telling> next;
@@ -353,7 +361,7 @@ public final class ClientLocks {
         return CompletableFuture.completedFuture(
             Result.failed(Errno.EBADF, "inode " + inode + " was closed, or more is told of it"));
       }
-      // Not before: until it is told something an MRC that begins anew leaves all to this client.
+      // Keep the claim until now, so that a restarted MRC reserves the file until the first update.
       port.share(inode);
       file.sends(telling);
       number = numbers.incrementAndGet();
@@ -406,10 +414,10 @@ public final class ClientLocks {
         outcome.failure().equals(Optional.of(Errno.EAGAIN)) && w.lock().owner().flock();
     boolean isDeadlock = outcome.failure().equals(Optional.of(Errno.EDEADLK));
     if ((isHeld || isDeadlock) && !w.mayHaveChanged()) {
-      // As above: who has just closed the file, or got a signal and waits no more, may be on the
-      // way to tell so.
+      // Retry once: the conflicting owner may just have closed the file or been interrupted, and
+      // not have reported that yet.
       Waiter again = w.afterClaim(true);
-      claiming.put(w.request(), again); // a signal finds it there meanwhile
+      claiming.put(w.request(), again); // so that a signal can cancel it meanwhile
       timer.after(SHORTLY, () -> wantAgain(again));
       return;
     }
@@ -423,7 +431,7 @@ public final class ClientLocks {
                         .orElse(Result.ok(true))));
   }
 
-  /** An MRC has begun anew, or knows this client by another name: it does not know its locks. */
+  /** Reports all shared locks again, after an MRC restart or a change of session. */
   public void tellAll() {
     List<Long> all;
     synchronized (this) {
@@ -434,7 +442,7 @@ public final class ClientLocks {
     all.forEach(this::pump);
   }
 
-  /** Whether that has been done. */
+  /** Whether the MRCs have acknowledged all lock reports. */
   public boolean hasTold() {
     return hasTold(inode -> true);
   }
@@ -444,7 +452,7 @@ public final class ClientLocks {
         .noneMatch(e -> which.test(e.getKey()) && e.getValue().isUntold());
   }
 
-  /** Called every second or so: nothing rests on one message. */
+  /** Repeats the lock reports in case a message was lost. To be called about once a second. */
   public void tick() {
     List<Long> all = new ArrayList<>();
     with(
@@ -464,8 +472,8 @@ public final class ClientLocks {
   }
 
   /**
-   * Who has a lock by this client alone may wait for one that the MRC gives, and somebody for his:
-   * whether they wait for each other is seen where all is known.
+   * Shares each file on which a request waits for an owner that itself waits at the MRC. Only with
+   * all these locks can the MRC detect a deadlock.
    */
   private void shareAwaited() {
     Set<LockOwner> waiting = new HashSet<>();
@@ -475,16 +483,16 @@ public final class ClientLocks {
     }
   }
 
-  /** With its last close the locks of a file are gone. */
+  /** Drops a file's locks and requests after its last close. */
   private boolean ends(SharedFile<Waiter> file) {
     file.end().forEach(this::granted);
     file.giveUp(w -> true).forEach(w -> refused(w, Errno.EBADF));
     return true;
   }
 
-  // ---- locks that go
+  // ---- unlocking
 
-  /** An owner gives a range back. It is done when others can have it. */
+  /** Unlocks a range. Completes when other owners can acquire it. */
   public CompletionStage<Result<Done>> unlock(long inode, LockOwner owner, long start, long end) {
     return givesBack(
         inode,
@@ -498,7 +506,7 @@ public final class ClientLocks {
         });
   }
 
-  /** A handle is closed: what was set by it goes. */
+  /** Releases the locks that were set through a closed handle. */
   public CompletionStage<Result<Done>> closed(long inode, long handle) {
     return givesBack(
         inode, () -> alone.closed(inode, handle), (file, who) -> file.giveBackOf(handle, who));
@@ -528,13 +536,13 @@ public final class ClientLocks {
     return done.thenApply(r -> r.map(x -> Done.DONE));
   }
 
-  /** Of who wants none. */
+  /** The placeholder for an unlock request. */
   private static final Lock NO_LOCK = new Lock(new LockOwner(0, 0, false), 0, false, 0, 0, 0);
 
   /**
-   * Whoever waits by that request got a signal.
+   * Cancels a waiting request whose program got a signal.
    *
-   * @return false where nobody does
+   * @return false if no such request is waiting
    */
   public boolean giveUp(long request) {
     boolean[] found = {false};
@@ -556,10 +564,10 @@ public final class ClientLocks {
     return found[0];
   }
 
-  /** What stands in the way of a lock, if anything. */
+  /** Returns a lock that conflicts with the wanted one, if there is any. */
   public CompletionStage<Result<Optional<Lock>>> conflict(long inode, Lock wanted) {
     if (isShared(inode)) {
-      heard(inode); // an MRC that has begun anew may not know this client
+      heard(inode); // a restarted MRC may not know this client
       return find(inode, wanted);
     }
     return port.claim(inode, numbers.incrementAndGet())
@@ -586,7 +594,7 @@ public final class ClientLocks {
     return port.find(inode, wanted).thenApply(r -> r.map(found -> found.stream().findFirst()));
   }
 
-  /** Nobody gets a lock any more. */
+  /** Drops all locks and fails all waiting requests. */
   public void end() {
     with(
         () -> {

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** What a client's locks need of the rest of it, and of the MRC. */
+/** The lock manager's interface to the MRC and to the rest of the client. */
 public interface LockPort {
-  /** Of files that nobody else can reach. */
+  /** The backend for files that no other client can access. */
   LockPort NOBODY_ELSE =
       new LockPort() {
         @Override
@@ -51,10 +51,10 @@ public interface LockPort {
       };
 
   /**
-   * Has this client alone tell from now on whose the locks of an open file are.
+   * Acquires the right to grant an open file's locks locally.
    *
-   * @param number larger than that of all that was told before
-   * @return whether others may have done so until now; ENOLCK where others do
+   * @param number higher than that of all earlier lock requests
+   * @return whether other clients may have locked the file until now; ENOLCK if they still do
    */
   CompletionStage<Result<Boolean>> claim(long inode, long number);
 
@@ -69,19 +69,22 @@ public interface LockPort {
   /** Whether this client has the file open. */
   boolean isOpen(long inode);
 
-  /** This client tells no more by itself whose they are, and is about to tell what it has. */
+  /** Gives up local granting, just before this client reports its locks. */
   void share(long inode);
 
-  /** Whether all that serve the file know how several clients lock one. */
+  /** Whether all MRCs that serve the file support locks of several clients. */
   boolean mayShare(long inode);
 
-  /** Others see what this client has written to a file. */
+  /** Makes this client's writes to a file visible to other clients. */
   CompletionStage<Result<Done>> publish(long inode);
 
-  /** Tells what this client has and wants, and is answered once: EAGAIN where nobody did. */
+  /** Reports this client's held and requested locks, without retries; EAGAIN if no reply comes. */
   CompletionStage<Result<LocksTold>> tell(
       long inode, long number, List<Lock> held, List<LockWish> wishes);
 
-  /** What keeps this client from a lock, after it has told something of the file. */
+  /**
+   * Returns the locks that conflict with the wanted one. This client must have sent an update of
+   * the file.
+   */
   CompletionStage<Result<List<Lock>>> find(long inode, Lock wanted);
 }

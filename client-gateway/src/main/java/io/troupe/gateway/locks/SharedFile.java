@@ -16,71 +16,74 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * What this client has of the locks of a file that others lock, too, and what it wants. Each change
- * of that is told to the MRC, all of it at a time, and never two at a time: so an answer that was
- * lost is no more than a question that is asked again. It follows from what it is told alone: no
- * future, clock or I/O. One caller at a time.
+ * This client's held and requested locks on a file that other clients lock too. Each update sends
+ * the whole state to the MRC, and only one is in flight, so a lost reply needs only a resend. Not
+ * thread-safe; no futures, clock or I/O.
  *
- * @param <W> names who waits
+ * @param <W> identifies a waiter
  */
 final class SharedFile<W> {
   private record Wish<W>(W who, Lock lock, boolean waits) {}
 
   /**
-   * What is told at a time.
+   * One report of the lock state.
    *
-   * @param number of those of this file
-   * @param frees whether others may have next what this client had, or a weaker lock beside its own
+   * @param number its sequence number for this file
+   * @param frees whether it may let other clients acquire a lock that this client has released or
+   *     downgraded
    */
   record Telling(long number, boolean frees, List<Lock> held, List<LockWish> wishes) {}
 
-  /** More answers that were none, and a call ends no pause: perhaps it is this client's own. */
+  /**
+   * After this many inconclusive replies a notification ends no pause, since this client may cause
+   * it.
+   */
   private static final int MANY_VAIN = 8;
 
-  /** What has become of somebody's request; empty where he has what he wanted. */
+  /** The result of a request. The failure is empty on success. */
   record Outcome<W>(W who, Optional<Errno> failure) {}
 
   private final FileLocks<W> held;
   private final SortedMap<Long, Wish<W>> wishes = new TreeMap<>();
 
-  /** Who waits until others can have what was given back, and was not told yet. */
+  /** The waiters of unlocks that have not been sent yet. */
   private final List<W> giving = new ArrayList<>();
 
-  /** The same of what is being told. */
+  /** The waiters of the unlocks in the current update. */
   private List<W> given = List.of();
 
   private long lastWish;
   private long tellings;
 
-  /** Number of the one that is under way; 0 without. */
+  /** The number of the current update; 0 if there is none. */
   private long telling;
 
-  /** That one is on its way; before, it may wait until others can see what was written. */
+  /** Whether the current update was sent. Before that it may wait for writes to be published. */
   private boolean isSent;
 
-  /** What was told last that this client has, and what it got since: nobody else may have any. */
+  /** The locks last reported, plus those granted since. No other client can hold them. */
   private FileLocks<W> kept = new FileLocks<>();
 
-  /** Nothing was sent yet: all is left to this client, if it had the file for itself. */
+  /** No update was sent yet, so any claim of this client still covers the whole file. */
   private boolean isNew = true;
 
   private boolean hasNews = true;
 
-  /** Whoever tells whose the locks are may not know what this client has. */
+  /** The MRC may not know this client's locks. */
   private boolean isUntold = true;
 
-  /** Until what is being told now has arrived. */
+  /** Whether an acknowledgement of the current update clears {@link #isUntold}. */
   private boolean endsThat;
 
-  /** Nothing is told before {@link #goOn} ends the last pause. */
+  /** No update is sent until {@link #goOn} ends the latest pause. */
   private boolean isPaused;
 
   private int pauses;
 
-  /** Those in a row. */
+  /** The number of consecutive failed or inconclusive updates. */
   private int vain;
 
-  /** Of a file that this client had for itself until now. */
+  /** Takes over the locks and waiters that the client has managed locally until now. */
   SharedFile(FileLocks<W> alone) {
     this.held = alone;
     alone.waiting().forEach(w -> want(w.who(), w.lock(), true));
@@ -89,22 +92,23 @@ final class SharedFile<W> {
 
   void want(W who, Lock lock, boolean waits) {
     if (lock.owner().flock() && !held.has(lock)) {
-      held.remove(lock.owner(), 0, Long.MAX_VALUE); // who changes a lock gives it back first
+      held.remove(lock.owner(), 0, Long.MAX_VALUE); // converting a lock releases it first
     }
     wishes.put(++lastWish, new Wish<>(who, lock, waits));
     hasNews = true;
   }
 
   /**
-   * An owner gives a range back.
+   * Unlocks a range.
    *
-   * @return whether he had anything there: then an {@link Outcome} says when others can have it
+   * @return whether the owner held any of it; an {@link Outcome} then follows when others can
+   *     acquire it
    */
   boolean giveBack(LockOwner owner, long start, long end, W who) {
     return giveBack(who, () -> held.remove(owner, start, end));
   }
 
-  /** The same of all that was set by a handle. */
+  /** Unlocks all locks that were set through a handle. */
   boolean giveBackOf(long handle, W who) {
     return giveBack(who, () -> held.removeOf(handle));
   }
@@ -120,7 +124,7 @@ final class SharedFile<W> {
     return changed;
   }
 
-  /** Those do not want their locks any more. */
+  /** Cancels the matching requests, and returns their waiters. */
   List<W> giveUp(Predicate<W> which) {
     List<W> gone = new ArrayList<>();
     wishes
@@ -137,7 +141,7 @@ final class SharedFile<W> {
     return gone;
   }
 
-  /** There may be news at the MRC, or it may have forgotten what it was told. */
+  /** Requests another update, because the MRC's state may have changed or been lost. */
   void askAgain() {
     hasNews = true;
   }
@@ -146,19 +150,19 @@ final class SharedFile<W> {
     return !wishes.isEmpty();
   }
 
-  /** Who waits until something that was given back is told does no more. */
+  /** Removes and returns the matching waiters of unsent unlocks. */
   List<W> leave(Predicate<W> which) {
     List<W> gone = giving.stream().filter(which).toList();
     giving.removeAll(gone);
     return gone;
   }
 
-  /** Adds whoever waits for a lock. */
+  /** Adds the owners that wait for a lock to the set. */
   void addWaiting(Set<LockOwner> owners) {
     wishes.values().forEach(w -> owners.add(w.lock().owner()));
   }
 
-  /** Whether two locks are left of one when its owner gives that range back. */
+  /** Whether unlocking the range splits one of the owner's locks in two. */
   boolean splits(LockOwner owner, long start, long end) {
     return held.splits(owner, start, end);
   }
@@ -168,7 +172,8 @@ final class SharedFile<W> {
   }
 
   /**
-   * The MRC has dropped this client's state, so an answer on its way is void. Returns the locks.
+   * Records that the MRC has dropped this client's state, which voids any reply in flight. Returns
+   * the held locks.
    */
   List<Lock> revoke() {
     kept = new FileLocks<>();
@@ -183,12 +188,12 @@ final class SharedFile<W> {
     given = List.of();
   }
 
-  /** Locks and wishes. */
+  /** Returns the number of held and requested locks. */
   int count() {
     return wishes.size() + held.held().size();
   }
 
-  /** Nothing is told any more; returns who waits until he has given something back. */
+  /** Returns the waiters of all unfinished unlocks. No further updates are sent. */
   List<W> end() {
     List<W> all = new ArrayList<>(given);
     all.addAll(giving);
@@ -198,9 +203,9 @@ final class SharedFile<W> {
   // ---- pauses
 
   /**
-   * There is no use in asking again at once.
+   * Suspends updates, because an immediate retry would be useless.
    *
-   * @return names the pause
+   * @return the id of the pause
    */
   int pause() {
     isPaused = true;
@@ -208,30 +213,29 @@ final class SharedFile<W> {
     return ++pauses;
   }
 
-  /** How many answers in a row were none. */
   int vain() {
     return vain;
   }
 
-  /** The pause is over, if it is still the last one. */
+  /** Ends the pause, if it is still the latest one. */
   void goOn(int pause) {
     isPaused &= pause != pauses;
   }
 
-  /** Whoever tells whose the locks are says that there is news. */
+  /** Handles the MRC's notice that the lock state has changed. */
   void heard() {
     isPaused &= vain >= MANY_VAIN;
     hasNews = true;
   }
 
-  /** Nothing counts any more of what was told. */
+  /** Invalidates all earlier updates, so that the state is reported again. */
   void tellAnew() {
     isUntold = true;
     endsThat = false;
     isPaused = false;
     hasNews = true;
     if (telling != 0 && !isSent && !isNew) {
-      abandonTelling(); // that may take longer than others wait to hear of locks
+      abandonTelling(); // publishing may outlast the MRC's grace period
     }
   }
 
@@ -239,17 +243,17 @@ final class SharedFile<W> {
     return isUntold && !(count() == 0 && giving.isEmpty() && given.isEmpty());
   }
 
-  /** Whether nobody was told anything of the file. */
+  /** Whether no update of the file has been sent. */
   boolean isNew() {
     return isNew;
   }
 
-  // ---- telling
+  // ---- updates
 
   /**
-   * What is to be told now, if anything; {@link #sends} and {@link #told} follow. Whoever has begun
-   * anew hears first of all that he is to know, since he waits only for a while, and then of what
-   * was given back.
+   * Returns the next update, if one is due; {@link #sends} and {@link #told} follow. A restarted
+   * MRC first gets the previously held locks, since its grace period is limited, and then the
+   * unlocks.
    */
   Optional<Telling> next() {
     if (telling != 0 || isPaused || !hasNews) {
@@ -269,12 +273,12 @@ final class SharedFile<W> {
     return Optional.of(new Telling(telling, frees, (frees ? held : kept).held(), wanted));
   }
 
-  /** Whether it is still to be told: else something else is. */
+  /** Whether the update has not been superseded. */
   boolean isTelling(Telling which) {
     return which.number() == telling;
   }
 
-  /** It is about to be sent. */
+  /** Records that the update is about to be sent. */
   void sends(Telling which) {
     isSent = true;
     isNew = false;
@@ -282,7 +286,7 @@ final class SharedFile<W> {
     which.held().forEach(kept::put);
   }
 
-  /** The answer, or that there is none. */
+  /** Handles the reply to an update, or its timeout. */
   List<Outcome<W>> told(Telling which, Result<LocksTold> answer) {
     telling = 0;
     List<Outcome<W>> outcomes = new ArrayList<>();
@@ -312,7 +316,9 @@ final class SharedFile<W> {
     return outcomes;
   }
 
-  /** Who has given up meanwhile may have got the lock: what is told next says that he has none. */
+  /**
+   * Completes a request. A cancelled one may have been granted; the next update releases that lock.
+   */
   private void settle(LockWish wish, LocksTold told, List<Outcome<W>> outcomes) {
     Wish<W> mine = wishes.get(wish.number());
     if (mine == null || told.waiting().contains(wish.number())) {
@@ -320,7 +326,7 @@ final class SharedFile<W> {
     }
     wishes.remove(wish.number());
     if (told.granted().contains(wish.number())) {
-      hasNews |= held.weakens(mine.lock()); // others may wait for that
+      hasNews |= held.weakens(mine.lock()); // other clients may wait for the downgrade
       held.put(mine.lock());
       kept.add(mine.lock());
       outcomes.add(new Outcome<>(mine.who(), Optional.empty()));

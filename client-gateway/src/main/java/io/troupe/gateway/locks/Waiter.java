@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A pending request for a lock or an unlock.
  *
- * @param request by which it can be taken back
- * @param mayHaveChanged the file may have changed before
+ * @param request the id by which it can be cancelled
+ * @param mayHaveChanged whether the file may have changed before the lock is granted
  */
 record Waiter(
     long inode,

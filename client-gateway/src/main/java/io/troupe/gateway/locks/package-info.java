@@ -1,6 +1,6 @@
 /**
- * Locks as a client has them: alone, where nobody else locks a file, or told by the MRC. Start with
- * {@link io.troupe.gateway.locks.ClientLocks}.
+ * The client side of file locks. The client grants locks locally while no other client locks the
+ * file; otherwise the MRC grants them. Start with {@link io.troupe.gateway.locks.ClientLocks}.
  */
 @NullMarked
 package io.troupe.gateway.locks;

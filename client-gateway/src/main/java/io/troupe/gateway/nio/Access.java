@@ -7,9 +7,9 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Whom new files belong to, and what others may do with them.
+ * The owner and umask of new files.
  *
- * @param umask permissions that nothing gets when it is made
+ * @param umask the permission bits that are cleared at creation
  */
 record Access(Caller caller, int umask) {
   private static final int ALL = 0777;
@@ -23,9 +23,9 @@ record Access(Caller caller, int umask) {
   }
 
   /**
-   * The mode of something new.
+   * Returns the mode of a new file or directory.
    *
-   * @param usual permissions where the attributes say none
+   * @param usual the permissions to use if the attributes give none
    */
   int mode(int usual, FileAttribute<?>... attributes) {
     int mode = usual;
@@ -39,7 +39,9 @@ record Access(Caller caller, int umask) {
     return mode & ~umask;
   }
 
-  /** The bits of {@code st_mode}: the enum has them in order, from the highest. */
+  /**
+   * Converts permissions to {@code st_mode} bits. The enum lists them from the highest bit down.
+   */
   static int bits(Set<?> permissions) {
     int bits = 0;
     int bit = HIGHEST;

@@ -7,8 +7,8 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
 /**
- * Reads a file. What is read is as new as the call; only who takes all that is left has it read
- * ahead.
+ * An input stream over a channel. Each read returns current data; only calls that consume the rest
+ * of the file use read-ahead.
  */
 final class ChannelInput extends InputStream {
   private static final int COPY_BYTES = 1 << 18;

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Writes a file from an offset on, or behind its end. What was written is on its way when the call
- * returns; whoever asks this file system for the file waits for it.
+ * An output stream that writes from an offset on, or appends. Writes are asynchronous, but other
+ * accesses to the file through this file system wait for them.
  */
 final class ChannelOutput extends OutputStream {
   private final TroupeChannel channel;
@@ -37,7 +37,7 @@ final class ChannelOutput extends OutputStream {
     settle();
   }
 
-  /** All that was written is in the file. */
+  /** Waits until all earlier writes are in the file. */
   void settle() throws IOException {
     try {
       out.flush();

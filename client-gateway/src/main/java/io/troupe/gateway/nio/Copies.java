@@ -29,8 +29,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * {@code Files.copy} and {@code Files.move} between paths of volumes. What takes the place of
- * something is complete before that goes.
+ * Implements {@code Files.copy} and {@code Files.move} between volume paths. An existing target is
+ * replaced only when the copy is complete.
  */
 final class Copies {
   private static final OpenMode READ = OpenMode.of(Set.of(StandardOpenOption.READ));
@@ -81,7 +81,7 @@ final class Copies {
     return source.fileSystem().stat(source, follow).attributes();
   }
 
-  /** False where source and target are the same file, and nothing is to be done. */
+  /** Returns false, and does nothing, if source and target are the same file. */
   private boolean copy(Attributes from) throws IOException {
     Walk.Found place = target.fileSystem().tree().find(target, false);
     if (place.there().isEmpty()) {
@@ -133,7 +133,7 @@ final class Copies {
       }
       made = true;
     } catch (FileAlreadyExistsException e) {
-      made = true; // by somebody else
+      made = true; // another client created the file, so keep it
       throw e;
     } finally {
       if (!made) {
@@ -267,7 +267,10 @@ final class Copies {
     return tree.attributes(a, false).inode() == tree.attributes(b, false).inode();
   }
 
-  /** A file takes the place of an empty directory, too, and the other way round: in two steps. */
+  /**
+   * Renames over the target. Replacing an empty directory with a file, or the reverse, takes two
+   * steps.
+   */
   private Result<Done> replace(TroupePath from, TroupePath to) throws IOException {
     Result<Done> renamed = rename(from, to, RenameMode.REPLACE);
     if (renamed instanceof Result.Failed<Done> f

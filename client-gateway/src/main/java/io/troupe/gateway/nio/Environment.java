@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What {@code newFileSystem} was given, see {@link TroupeFileSystemProvider}. */
+/** The parsed options of {@code newFileSystem}; see {@link TroupeFileSystemProvider}. */
 record Environment(Optional<TroupeClient> client, Optional<Config> config, Access access) {
   private static final int USUAL_UMASK = 022;
 
@@ -52,7 +52,7 @@ record Environment(Optional<TroupeClient> client, Optional<Config> config, Acces
   /**
    * Opens a volume.
    *
-   * @param closed told when the file system is closed
+   * @param closed runs when the file system is closed
    */
   TroupeFileSystem open(TroupeFileSystemProvider provider, Location location, Runnable closed)
       throws IOException {
@@ -82,7 +82,7 @@ record Environment(Optional<TroupeClient> client, Optional<Config> config, Acces
     }
   }
 
-  /** First everything that was done is on stable storage: nobody tries again after the client. */
+  /** Syncs all changes first, because nothing retries them once the client is closed. */
   private void close(VolumeFileSystem fs, TroupeClient used, Location location, Runnable closed)
       throws IOException {
     try {

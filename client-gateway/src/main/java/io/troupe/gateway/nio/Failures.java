@@ -17,9 +17,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Waits for what Troupe answers, and says which exception of {@code java.nio.file} a failure is.
- * The stages complete within the limits of {@code troupe.gateway}; an interrupt does not end the
- * wait, since nobody would know what came of the request.
+ * Waits for results, and maps errors to the exceptions of {@code java.nio.file}. Stages complete
+ * within the timeouts of {@code troupe.gateway}. An interrupt does not end the wait, because the
+ * request's outcome would be unknown.
  */
 final class Failures {
   private Failures() {}
@@ -28,7 +28,7 @@ final class Failures {
     return stage.toCompletableFuture().join();
   }
 
-  /** The value, or the exception that the failure is for this file. */
+  /** Returns the value, or throws the matching exception for this file. */
   static <T> T value(CompletionStage<Result<T>> stage, Path file) throws IOException {
     return value(await(stage), file);
   }
@@ -40,7 +40,7 @@ final class Failures {
     };
   }
 
-  /** The same for stages of the Java client, which fail with an {@link FsException}. */
+  /** Waits for a stage of the Java client, and translates its {@link FsException}. */
   static <T> T done(CompletionStage<T> stage, Path file) throws IOException {
     try {
       return stage.toCompletableFuture().join();
@@ -52,7 +52,7 @@ final class Failures {
     }
   }
 
-  /** Closes it, which tells whether something that was written is lost. */
+  /** Closes the file, and throws if a write was lost. */
   static void close(TroupeFile file, Path path) throws IOException {
     try {
       file.close();
@@ -61,7 +61,7 @@ final class Failures {
     }
   }
 
-  /** What a stream of the Java client threw, as it is called here. */
+  /** Translates an exception from a stream of the Java client. */
   static IOException of(IOException failure, Path file) {
     return failure.getCause() instanceof FsException f ? of(f.errno(), f.detail(), file) : failure;
   }
@@ -81,7 +81,7 @@ final class Failures {
     };
   }
 
-  /** As strerror(3) has it: programs look for these words. */
+  /** Returns the wording of strerror(3), which programs match on. */
   private static String text(Errno errno) {
     return switch (errno) {
       case EIO -> "Input/output error";
@@ -105,7 +105,7 @@ final class Failures {
     };
   }
 
-  /** What a path with too many symbolic links is; Troupe has no errno for it. */
+  /** Returns the exception for too many symbolic links, for which Troupe has no errno. */
   static IOException loop(Path file) {
     return new FileSystemException(file.toString(), null, "Too many levels of symbolic links");
   }

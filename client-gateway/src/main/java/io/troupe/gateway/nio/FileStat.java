@@ -9,9 +9,9 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.Set;
 
-/** What is known of a file, at one moment. */
+/** A snapshot of a file's attributes. */
 record FileStat(String volume, Attributes attributes) implements PosixFileAttributes {
-  /** Equal for all names of a file. */
+  /** Equal for all hard links of a file. */
   private record Key(String volume, long inode) {
     @Override
     public String toString() {
@@ -33,7 +33,7 @@ record FileStat(String volume, Attributes attributes) implements PosixFileAttrib
     return time(attributes.atime());
   }
 
-  /** Where it is not known, the time of the last change of the content, as in the JDK. */
+  /** Falls back to the modification time if the birth time is unknown, as in the JDK. */
   @Override
   public FileTime creationTime() {
     return attributes.btime().map(FileStat::time).orElseGet(this::lastModifiedTime);

@@ -99,7 +99,7 @@ final class Globs {
     return regex.toString();
   }
 
-  /** One of some characters, but never a slash. */
+  /** Translates a bracket expression, which never matches a slash. */
   private void characters() {
     regex.append("[[^/]&&[");
     if (isNext('^')) {

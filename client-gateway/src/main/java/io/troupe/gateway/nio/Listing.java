@@ -11,7 +11,7 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
-/** The names in a directory. One page of them is in memory. */
+/** Iterates over a directory, with one page of entries in memory. */
 final class Listing implements DirectoryStream<Path> {
   private static final int PAGE_ENTRIES = 512;
 

@@ -5,18 +5,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * Where a volume is.
+ * The part of a URI that identifies a volume.
  *
  * @param address {@code HOST:PORT} of a node
  */
 record Location(String address, String volume) {
-  /** A volume, and the path behind it. */
+  /** A volume and a path in it. */
   record Place(Location location, byte[] path) {}
 
   /**
-   * Reads a URI.
+   * Parses a URI.
    *
-   * @throws IllegalArgumentException where it is no {@code troupe://HOST:PORT/VOLUME/PATH}
+   * @throws IllegalArgumentException unless it has the form {@code troupe://HOST:PORT/VOLUME/PATH}
    */
   static Place of(URI uri) {
     String address = uri.getRawAuthority();

@@ -20,17 +20,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who of this process has locked which part of a file. Against others the process has them as one:
- * those that mount the volume, and the processes of other clients.
+ * Tracks the byte-range locks of this process's channels. Mounts and other clients see the process
+ * as a single lock owner.
  */
 final class Locks {
-  /** The process, among the owners of locks that its client knows. */
+  /** The lock owner that represents this process in its client. */
   private static final LockOwner PROCESS = new LockOwner(0, 1, false);
 
-  /** Where a cluster leaves all locks of a file to one client: until that has closed it. */
+  /**
+   * Retry interval if the cluster grants all locks of a file to one client until that client closes
+   * it.
+   */
   private static final long PAUSE_MILLIS = 250;
 
-  /** A lock of ours. */
+  /** A lock that a channel of this process holds or requests. */
   static final class Lock extends FileLock {
     private final Locks locks;
     private final TroupeChannel channel;
@@ -40,7 +43,7 @@ final class Locks {
     /** Set by the thread that requests the lock, or by a close that comes first. */
     private final AtomicBoolean isClaimed = new AtomicBoolean();
 
-    /** Until then the thread that asks for it looks after it, and gives it back. */
+    /** Until this is set, the requesting thread is responsible for releasing the lock. */
     private volatile boolean isAnswered;
 
     Lock(Locks locks, TroupeChannel channel, long request, long offset, long size, boolean shared) {
@@ -80,7 +83,7 @@ final class Locks {
     this.fs = fs;
   }
 
-  /** Waits until nobody else has a lock in the way. */
+  /** Acquires a reserved lock, and blocks while another owner has a conflicting one. */
   FileLock acquire(Lock lock) throws IOException {
     claim(lock);
     TroupeChannel channel = lock.channel;
@@ -103,7 +106,7 @@ final class Locks {
     }
   }
 
-  /** Null where somebody else has a lock in the way. */
+  /** Returns null if another owner has a conflicting lock. */
   @Nullable FileLock tryLock(TroupeChannel channel, long offset, long size, boolean shared)
       throws IOException {
     Lock lock = reserve(channel, offset, size, shared);
@@ -138,7 +141,7 @@ final class Locks {
         fs.locks()
             .lock(lock.channel.inode(), lock.toAsk(), waits, lock.request)
             .toCompletableFuture();
-    if (!lock.channel.isOpen()) { // whoever has closed it may have looked for the request before
+    if (!lock.channel.isOpen()) { // a concurrent close may have missed this request
       boolean unused = fs.locks().giveUp(lock.request);
     }
     try {
@@ -170,7 +173,8 @@ final class Locks {
 
   /** Reserves a range within this process. The caller must acquire or remove the lock. */
   synchronized Lock reserve(TroupeChannel channel, long offset, long size, boolean shared) {
-    long length = size == 0 ? Long.MAX_VALUE - offset : size; // up to the end, wherever that is
+    // size 0 means up to any end of the file
+    long length = size == 0 ? Long.MAX_VALUE - offset : size;
     Lock lock = new Lock(this, channel, requests.incrementAndGet(), offset, length, shared);
     List<Lock> others = held.computeIfAbsent(channel.inode(), inode -> new ArrayList<>());
     for (Lock other : others) {
@@ -182,7 +186,10 @@ final class Locks {
     return lock;
   }
 
-  /** Once: the range may be somebody else's afterwards. Until then nobody here gets it. */
+  /**
+   * Unlocks at most once, because the range may have a new owner afterwards. It stays reserved
+   * locally until the unlock completes.
+   */
   private void release(Lock lock) throws IOException {
     if (!lock.isGivenBack.compareAndSet(false, true)) {
       return;
@@ -206,7 +213,7 @@ final class Locks {
         });
   }
 
-  /** Its channel is about to be closed: who waits by that does no more. */
+  /** Releases the locks of a closing channel, and cancels its pending lock requests. */
   void releaseAll(TroupeChannel channel) throws IOException {
     List<Lock> all;
     synchronized (this) {

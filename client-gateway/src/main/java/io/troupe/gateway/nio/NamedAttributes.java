@@ -14,7 +14,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Attributes by names such as {@code posix:permissions}, as {@code Files.getAttribute} has them.
+ * Reads and sets attributes by names such as {@code posix:permissions}, as in {@code
+ * Files.getAttribute}.
  */
 final class NamedAttributes {
   private static final Map<String, Function<FileStat, Object>> BASIC =
@@ -64,7 +65,7 @@ final class NamedAttributes {
     return Map.copyOf(all);
   }
 
-  /** A view's name, and what follows. */
+  /** A view name, and the attribute names after the colon. */
   private record Parsed(String view, String names) {
     static Parsed of(String attributes) {
       int colon = attributes.indexOf(':');
@@ -124,7 +125,7 @@ final class NamedAttributes {
     return values;
   }
 
-  @SuppressWarnings("unchecked") // What is in the set is checked where it is used.
+  @SuppressWarnings("unchecked") // the set's elements are checked on use
   static void set(TroupePath path, String attribute, Object value, boolean follow)
       throws IOException {
     Parsed asked = Parsed.of(attribute);

@@ -6,10 +6,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.Set;
 
 /**
- * How a file is opened.
+ * The parsed options for opening a file.
  *
- * @param synced each write is on stable storage before it returns
- * @param follow a symbolic link is not opened, but what it leads to
+ * @param synced whether each write is on stable storage before it returns
+ * @param follow whether a final symbolic link is followed
  */
 record OpenMode(
     boolean read,

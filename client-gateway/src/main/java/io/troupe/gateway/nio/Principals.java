@@ -6,9 +6,9 @@ import java.nio.file.attribute.UserPrincipal;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 
-/** Users and groups by their numbers: a volume knows no names of them. */
+/** Looks up users and groups by numeric id, because a volume stores no names. */
 final class Principals extends UserPrincipalLookupService {
-  /** Somebody who owns files. */
+  /** A user, identified by uid. */
   record User(int id) implements UserPrincipal {
     @Override
     public String getName() {
@@ -21,7 +21,7 @@ final class Principals extends UserPrincipalLookupService {
     }
   }
 
-  /** A group that owns files. */
+  /** A group, identified by gid. */
   record Group(int id) implements GroupPrincipal {
     @Override
     public String getName() {

@@ -7,9 +7,9 @@ import java.nio.file.InvalidPathException;
 import java.util.HexFormat;
 
 /**
- * Paths as strings. Their bytes are UTF-8; each byte that is not is one of the characters U+DC80 to
- * U+DCFF, which no text has, and turns into the same byte again. So a file of any name can be
- * reached by what a listing calls it. (Python does the same, PEP 383.)
+ * Converts paths between bytes and strings without loss. The encoding is UTF-8, and each invalid
+ * byte maps to one of the lone surrogates U+DC80 to U+DCFF, as in Python's PEP 383. So every file
+ * can be opened by its listed name.
  */
 final class Text {
   private static final char ESCAPE = '\uDC00';
@@ -23,9 +23,9 @@ final class Text {
   }
 
   /**
-   * The bytes of a path.
+   * Returns the bytes of a path.
    *
-   * @throws InvalidPathException where it has a character that no name can have
+   * @throws InvalidPathException if it has a character that is invalid in a name
    */
   static byte[] bytes(String text) {
     int odd = firstOdd(text);
@@ -64,7 +64,7 @@ final class Text {
     return -1;
   }
 
-  /** As a part of a URI. */
+  /** Percent-encodes the bytes for a URI. */
   static String toUri(byte[] bytes) {
     StringBuilder uri = new StringBuilder(bytes.length + 16);
     for (byte b : bytes) {
@@ -81,7 +81,7 @@ final class Text {
     return uri.toString();
   }
 
-  /** What {@link java.net.URI#getRawPath} stands for; a URI has checked its escapes. */
+  /** Decodes the result of {@link java.net.URI#getRawPath}, whose escapes are already validated. */
   static byte[] ofUri(String raw) {
     ByteArrayOutputStream out = new ByteArrayOutputStream(raw.length());
     for (int i = 0; i < raw.length(); i++) {

@@ -22,9 +22,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongConsumer;
 
-/** What can be done with the names of a volume, by paths. */
+/** The path-based namespace operations of a volume. */
 final class Tree {
-  /** Somebody else may replace what was found before it is opened; not for ever. */
+  /** Bounds the retries if another client replaces a file between lookup and open. */
   private static final int OPEN_ATTEMPTS = 10;
 
   private final InodeFileSystem fs;
@@ -47,7 +47,7 @@ final class Tree {
     return access;
   }
 
-  // ---- what is there
+  // ---- lookup
 
   Walk.Found find(TroupePath path, boolean follow) throws IOException {
     return Walk.find(fs, path, follow);
@@ -57,7 +57,9 @@ final class Tree {
     return find(path, follow).there().orElseThrow(() -> new NoSuchFileException(path.toString()));
   }
 
-  /** Where something is that has to be there. As in the JDK nothing is behind a file, either. */
+  /**
+   * Resolves a path that must exist. As in the JDK, a path below a regular file counts as missing.
+   */
   Walk.Found existing(TroupePath path, boolean follow) throws IOException {
     Optional<Walk.Found> found;
     try {
@@ -104,9 +106,9 @@ final class Tree {
     return TroupePath.of(link.fileSystem(), Failures.value(fs.readLink(a.inode()), link));
   }
 
-  // ---- what is made
+  // ---- creation
 
-  /** Where something new goes: EEXIST where something is. */
+  /** Resolves the path for a new entry. Fails with EEXIST if it exists. */
   private Walk.Found free(TroupePath path) throws IOException {
     Walk.Found place = find(path, false);
     if (place.there().isPresent()) {
@@ -131,7 +133,7 @@ final class Tree {
         fs.makeNode(place.directory(), place.name(), mode, device, access.caller()), path);
   }
 
-  /** Another name of a file; of a symbolic link itself, not of what it leads to. */
+  /** Creates a hard link. A symbolic link is linked itself, not followed. */
   void link(TroupePath path, TroupePath existing) throws IOException {
     Tree source = existing.fileSystem().tree();
     if (!isSameVolume(source)) {
@@ -149,9 +151,9 @@ final class Tree {
         : this == other;
   }
 
-  // ---- what goes
+  // ---- removal
 
-  /** Removes a name of a file, or an empty directory. */
+  /** Unlinks a file, or removes an empty directory. */
   void delete(TroupePath path) throws IOException {
     Walk.Found found = find(path, false);
     Attributes a = found.there().orElseThrow(() -> new NoSuchFileException(path.toString()));
@@ -185,7 +187,7 @@ final class Tree {
       }
       OpenedFile opened = Failures.value(answer, path);
       if (mode.deleteOnClose()) {
-        // As on Unix: it goes with whoever has it open, even where that is killed.
+        // Unlink now, as on Unix, so that the file is deleted even if the process is killed.
         remove(found, false);
       }
       TroupeFile file = TroupeFile.of(path.toString(), fs, opened);
@@ -193,7 +195,7 @@ final class Tree {
     }
   }
 
-  /** It was replaced between the two requests: made where there was nothing, or removed. */
+  /** Whether the entry was created or removed between the lookup and the open. */
   private static boolean isOutdated(Walk.Found found, Result<OpenedFile> answer) {
     return answer instanceof Result.Failed<OpenedFile> f
         && (found.there().isPresent()

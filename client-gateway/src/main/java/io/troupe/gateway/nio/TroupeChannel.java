@@ -18,14 +18,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open file with a position. What was written is durable after {@link #force}, and within a
- * second after close. An interrupt neither closes it nor ends a request that is under way. It
- * cannot be mapped into memory.
+ * A channel for a file of a volume. Writes are durable after {@link #force}, and within a second
+ * after close. An interrupt neither closes the channel nor cancels a request in flight. Memory
+ * mapping is not supported.
  *
  * <p>As on Unix, a directory can be opened for reading in order to force its entries.
  */
 final class TroupeChannel extends FileChannel {
-  /** Of one request: larger ones would wait for memory of the OSDs. */
+  /** Larger requests would wait for memory on the OSDs. */
   private static final int PIECE_BYTES = 8 << 20;
 
   private static final int COPY_BYTES = 1 << 20;
@@ -40,7 +40,7 @@ final class TroupeChannel extends FileChannel {
   private final Optional<TroupeFile> file;
   private final OpenMode mode;
 
-  /** Guards the position, and has one request follow the other that uses it. */
+  /** Guards the position, and serializes the requests that use it. */
   private final Object turn = new Object();
 
   private long position;
@@ -116,7 +116,7 @@ final class TroupeChannel extends FileChannel {
         position += n;
         ended = false;
       } else if (n < 0 && ended && Failures.done(file().size(), path) > position) {
-        // Who reads on behind the end waits for what others append.
+        // A caller that reads again at end of file is polling for other clients' appends.
         ended = false;
         return read(destination);
       } else if (n < 0) {
@@ -236,7 +236,7 @@ final class TroupeChannel extends FileChannel {
     return length;
   }
 
-  /** Writes all of it; returns where that ends. */
+  /** Writes the whole buffer, and returns the end offset. */
   private long writeAt(ByteBuffer source, long offset) throws IOException {
     endPipeline();
     fs.settle(inode);
@@ -349,7 +349,7 @@ final class TroupeChannel extends FileChannel {
       int written = target.write(buffer);
       done += written;
       if (written < length) {
-        break; // it takes no more now
+        break; // the target is full for now
       }
     }
     return done;

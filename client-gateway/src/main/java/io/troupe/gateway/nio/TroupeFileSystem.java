@@ -21,20 +21,20 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A volume. */
+/** A volume as a {@code java.nio.file} file system. */
 final class TroupeFileSystem extends FileSystem {
   private final FileSystemProvider provider;
   private final Location location;
   private final Tree tree;
   private final Locks locks;
 
-  /** What was made for this file system, and goes with it. */
+  /** The resources that this file system owns and closes. */
   private final Closeable resources;
 
   private final AtomicBoolean closed = new AtomicBoolean();
   private final Set<TroupeChannel> channels = ConcurrentHashMap.newKeySet();
 
-  /** Streams that may have something on its way, by inode. */
+  /** The streams that may have writes in flight, by inode. */
   private final Map<Long, Set<ChannelOutput>> outputs = new ConcurrentHashMap<>();
 
   TroupeFileSystem(
@@ -51,7 +51,7 @@ final class TroupeFileSystem extends FileSystem {
   }
 
   /**
-   * What can be done with names.
+   * Returns the path-based operations.
    *
    * @throws ClosedFileSystemException after close
    */
@@ -74,13 +74,13 @@ final class TroupeFileSystem extends FileSystem {
     return location.uri(absolute.bytes());
   }
 
-  // ---- what is open
+  // ---- open files
 
   TroupeChannel open(TroupePath path, OpenMode mode, int permissions) throws IOException {
     TroupeChannel channel = new TroupeChannel(path, tree().open(path, mode, permissions), mode);
     channels.add(channel);
     if (closed.get()) {
-      channel.close(); // nobody else would
+      channel.close(); // the concurrent close may have missed it
       throw new ClosedFileSystemException();
     }
     return channel;
@@ -108,7 +108,7 @@ final class TroupeFileSystem extends FileSystem {
     return output;
   }
 
-  /** It has nothing more on its way. */
+  /** Forgets a stream that has no more writes in flight. */
   void written(ChannelOutput output) {
     outputs.computeIfPresent(
         output.inode(),
@@ -118,13 +118,13 @@ final class TroupeFileSystem extends FileSystem {
         });
   }
 
-  /** What streams have written is in the file. Whether they failed is for their owners. */
+  /** Waits for all streams' writes to the inode. Failures are left to the streams' owners. */
   void settle(long inode) {
     for (ChannelOutput output : outputs.getOrDefault(inode, Set.of())) {
       try {
         output.settle();
       } catch (IOException e) {
-        // The next call of the stream tells.
+        // The stream's next call reports the failure.
       }
     }
   }
@@ -138,7 +138,7 @@ final class TroupeFileSystem extends FileSystem {
     return new FileStat(location.toString(), a);
   }
 
-  /** What is open is flushed and closed, and a client that was made for this file system. */
+  /** Flushes and closes all open files, and closes the client if this file system created it. */
   @Override
   public void close() throws IOException {
     if (closed.getAndSet(true)) {
@@ -170,7 +170,7 @@ final class TroupeFileSystem extends FileSystem {
     return !closed.get();
   }
 
-  // ---- what a file system tells
+  // ---- properties
 
   @Override
   public FileSystemProvider provider() {

@@ -43,43 +43,42 @@ import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Volumes for everything that works with {@link Path}: {@code FileSystems.newFileSystem(URI, env)}
- * opens one by a URI such as {@code troupe://node1:7600/home}, {@code Path.of(URI)} leads into one
- * that is open, and closing the {@link FileSystem} gives back what was made for it.
+ * Makes volumes available through {@link Path}. {@code FileSystems.newFileSystem(URI, env)} opens a
+ * volume by a URI such as {@code troupe://node1:7600/home}, {@code Path.of(URI)} returns a path in
+ * an open volume, and closing the {@link FileSystem} releases its resources.
  *
- * <p>What the map of {@code newFileSystem} may have:
+ * <p>The map of {@code newFileSystem} accepts these keys:
  *
  * <ul>
- *   <li>{@value #CONFIG}: a {@link Config} that overrides the documented settings of the client.
- *   <li>{@value #CLIENT}: a {@link TroupeClient} to use instead of one of its own; it stays open.
- *   <li>{@value #UID} and {@value #GID}: numbers of the user and group that get what is made; 0 if
- *       they are missing.
- *   <li>{@value #UMASK}: permissions that nothing gets when it is made; 022 if it is missing.
+ *   <li>{@value #CONFIG}: a {@link Config} that overrides the client's default settings.
+ *   <li>{@value #CLIENT}: an existing {@link TroupeClient} to use; it stays open.
+ *   <li>{@value #UID} and {@value #GID}: the numeric owner and group of new files; default 0.
+ *   <li>{@value #UMASK}: the umask for new files; default 022.
  * </ul>
  */
 public final class TroupeFileSystemProvider extends FileSystemProvider {
-  /** Of the URIs. */
+  /** The URI scheme. */
   public static final String SCHEME = "troupe";
 
   /** Key of the client's configuration. */
   public static final String CONFIG = "config";
 
-  /** Key of a client that is there already. */
+  /** Key of an existing client. */
   public static final String CLIENT = "client";
 
-  /** Key of the user who gets what is made. */
+  /** Key of the owner of new files. */
   public static final String UID = "uid";
 
-  /** Key of the group that gets what is made. */
+  /** Key of the group of new files. */
   public static final String GID = "gid";
 
-  /** Key of the permissions that are withheld. */
+  /** Key of the umask. */
   public static final String UMASK = "umask";
 
   private static final int USUAL_FILE = 0666;
   private static final int USUAL_DIRECTORY = 0777;
 
-  /** Empty while one is being opened. */
+  /** The open file systems. A value is empty while its file system is being opened. */
   private final Map<Location, Optional<TroupeFileSystem>> open = new HashMap<>();
 
   /** For {@link java.util.ServiceLoader}. */
@@ -92,7 +91,7 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
 
   // ---- file systems
 
-  /** Opens a volume; a path behind its name is not looked at. */
+  /** Opens a volume. Any path after the volume name is ignored. */
   @Override
   public FileSystem newFileSystem(URI uri, Map<String, ?> env) throws IOException {
     Location location = Location.of(uri).location();
@@ -141,7 +140,7 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
     return TroupePath.of(fileSystem(place.location()), place.path());
   }
 
-  // ---- content
+  // ---- data
 
   private static TroupeChannel channel(Path path, OpenMode mode, FileAttribute<?>... attributes)
       throws IOException {
@@ -264,7 +263,7 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
     Copies.move(source, target, options);
   }
 
-  // ---- what is told of files
+  // ---- attributes
 
   @Override
   public boolean isSameFile(Path path, Path other) throws IOException {

@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A path of a volume: names, from the root or not. The rules are those of the JDK's paths on Unix.
- * The empty path has one name, the empty one.
+ * An absolute or relative path in a volume, with the rules of the JDK's Unix paths. The empty path
+ * has a single, empty name.
  */
 final class TroupePath implements Path {
   private static final Name EMPTY = Name.of("");
@@ -31,7 +31,7 @@ final class TroupePath implements Path {
   private final boolean absolute;
   private final List<Name> names;
 
-  /** Made when it is asked for. */
+  /** The string form, computed lazily. */
   private @Nullable String text;
 
   private TroupePath(TroupeFileSystem fs, boolean absolute, List<Name> names) {
@@ -48,7 +48,7 @@ final class TroupePath implements Path {
     return new TroupePath(fs, true, List.copyOf(names));
   }
 
-  /** Slashes part the names; several count as one. */
+  /** Splits the bytes at slashes. Consecutive slashes count as one. */
   static TroupePath of(TroupeFileSystem fs, byte[] bytes) {
     List<Name> names = new ArrayList<>();
     int begin = 0;
@@ -67,9 +67,9 @@ final class TroupePath implements Path {
   }
 
   /**
-   * What was handed in, as one of ours.
+   * Casts a path to this class.
    *
-   * @throws ProviderMismatchException where it is another file system's
+   * @throws ProviderMismatchException if it belongs to another provider
    */
   static TroupePath of(Path path) {
     if (path instanceof TroupePath p) {
@@ -277,7 +277,7 @@ final class TroupePath implements Path {
     throw new UnsupportedOperationException("changes of a volume cannot be watched");
   }
 
-  /** By bytes, as the JDK's paths on Unix. */
+  /** Compares bytewise, like the JDK's Unix paths. */
   @Override
   public int compareTo(Path other) {
     return Arrays.compareUnsigned(bytes(), ((TroupePath) other).bytes());

@@ -12,7 +12,7 @@ import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A volume's space: that of all OSDs, which volumes share. */
+/** Reports a volume's space, which is that of all OSDs and is shared with other volumes. */
 final class VolumeStore extends FileStore {
   private static final Set<Class<? extends FileAttributeView>> VIEWS =
       Set.of(

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Goes from the root over names and symbolic links to what a path leads to, as a kernel does. The
- * root of the volume is that of absolute links, too.
+ * Resolves a path component by component, following symbolic links as a kernel does. Absolute link
+ * targets start at the volume's root.
  */
 final class Walk {
   private static final int MAX_LINKS = 40;
@@ -23,12 +23,12 @@ final class Walk {
   private static final Name UP = Name.of("..");
 
   /**
-   * Where a path leads.
+   * The result of a path resolution.
    *
-   * @param directory inode of the directory that has the last name
-   * @param name the last name, "." for the root
-   * @param there empty where the directory has no such name
-   * @param way all names from the root on, without links and dots
+   * @param directory the inode of the parent directory
+   * @param name the last component, or "." for the root
+   * @param there empty if the last component does not exist
+   * @param way the components from the root, with links and dots resolved
    */
   record Found(long directory, Name name, Optional<Attributes> there, List<Name> way) {}
 
@@ -45,10 +45,10 @@ final class Walk {
   }
 
   /**
-   * Finds it.
+   * Resolves a path.
    *
-   * @param follow the last name's link, too
-   * @throws IOException where a directory on the way is none, or missing
+   * @param follow whether to follow a link in the last component too
+   * @throws IOException if an intermediate component is missing or not a directory
    */
   static Found find(InodeFileSystem fs, TroupePath path, boolean follow) throws IOException {
     return new Walk(fs, path).find(follow);
@@ -99,7 +99,7 @@ final class Walk {
     }
   }
 
-  /** The directory from which the link's target goes on. */
+  /** Queues the link's target, and returns the directory in which its resolution starts. */
   private long followed(long link, long directory) throws IOException {
     links++;
     if (links > MAX_LINKS) {

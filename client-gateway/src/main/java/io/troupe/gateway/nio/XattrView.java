@@ -10,7 +10,7 @@ import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.util.Arrays;
 import java.util.List;
 
-/** Extended attributes whose names begin with {@code user.}, which is left out here. */
+/** A view of the extended attributes in the {@code user.} namespace, without that prefix. */
 record XattrView(TroupePath path, boolean follow) implements UserDefinedFileAttributeView {
   private static final byte[] PREFIX = {'u', 's', 'e', 'r', '.'};
 

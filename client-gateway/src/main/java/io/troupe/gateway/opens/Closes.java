@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Opens that this client gives back to the MRC, some at a time: nobody waits for that, and one by
- * one they would be in the way of what somebody waits for. Until it is done, a file that is
- * unlinked meanwhile takes a longer way to its end, and no more. Thread-safe.
+ * Sends closes to the MRC in batches. No caller waits for them, and single requests would delay
+ * more urgent ones. The only cost is that deleting a file with a pending close takes a slower path.
+ * Thread-safe.
  */
 public final class Closes {
-  /** As many of one partition are not kept back any longer. */
+  /** A partition's batch is sent at once when it reaches this size. */
   static final int MAX_WAITING = 64;
 
-  /** Nor are fewer, for longer; a timer may take some tenths of a second more. */
+  /** The delay of a smaller batch. The timer may add some tenths of a second. */
   static final Duration DELAY = Duration.ofMillis(10);
 
   /** Sends a list; returns at once. */
@@ -34,7 +34,7 @@ public final class Closes {
     this.sender = sender;
   }
 
-  /** One open less of a file. */
+  /** Queues the close of one open. */
   public void add(PartitionId partition, long inode) {
     int n;
     synchronized (this) {
@@ -49,7 +49,7 @@ public final class Closes {
     }
   }
 
-  /** Sends what waits, before a request to which it matters. */
+  /** Sends the partition's queued closes now, ahead of a request that depends on them. */
   public void send(PartitionId partition) {
     List<Long> inodes;
     synchronized (this) {

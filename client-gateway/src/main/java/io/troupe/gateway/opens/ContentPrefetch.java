@@ -129,7 +129,7 @@ public record ContentPrefetch(
         });
   }
 
-  /** An OSD that knows of a newer truncate has other content than the file was described with. */
+  /** Discards the data if the OSD reports a newer truncate epoch than the description has. */
   private CompletionStage<Optional<MemorySegment>> fetch(FileDescription file) {
     Attributes a = file.attributes();
     MemorySegment content = MemorySegment.ofArray(new byte[(int) a.sizeBytes()]);

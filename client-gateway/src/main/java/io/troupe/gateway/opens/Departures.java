@@ -9,11 +9,12 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
 /**
- * Files whose local state this client dropped while a request for a description or for attributes
- * was under way. The MRC may have answered before it learnt of the last writes. Thread-safe.
+ * Tracks the files whose local state this client dropped while a request for a description or for
+ * attributes was in flight. The MRC may have replied before it learnt of the last writes.
+ * Thread-safe.
  */
 final class Departures {
-  /** What is not remembered counts as gone: then the MRC is asked once more. */
+  /** Beyond this limit, older requests treat every file as closed, and ask the MRC again. */
   private static final int MAX_REMEMBERED = 10_000;
 
   private record Departure(long at, UnaryOperator<Attributes> overlay) {}
@@ -21,12 +22,12 @@ final class Departures {
   private long now;
   private final TreeSet<Long> openings = new TreeSet<>();
 
-  /** When each went last; the earliest comes first. */
+  /** The latest close of each file, oldest first. */
   private final Map<Long, Departure> gone = new LinkedHashMap<>();
 
   private long forgotten;
 
-  /** An open begins; {@link #ends} follows. */
+  /** Registers a request and returns its logical time; {@link #ends} follows. */
   synchronized long begins() {
     openings.add(++now);
     return now;
@@ -45,7 +46,9 @@ final class Departures {
     }
   }
 
-  /** The file's state is dropped; {@code overlay} applies what it knew to older attributes. */
+  /**
+   * Records that a file's state is dropped. {@code overlay} applies that state to older attributes.
+   */
   synchronized void left(long inode, UnaryOperator<Attributes> overlay) {
     if (openings.isEmpty()) {
       return;
@@ -59,12 +62,12 @@ final class Departures {
     }
   }
 
-  /** Whether something was known of the file at some time since the open began. */
+  /** Whether the file's local state may have been dropped since the request began. */
   synchronized boolean isLeftSince(long opening, long inode) {
     return opening < forgotten || overlaySince(opening, inode).isPresent();
   }
 
-  /** What was known of a file that left after the request began. */
+  /** Returns the overlay of a file that was closed after the request began. */
   synchronized Optional<UnaryOperator<Attributes>> overlaySince(long opening, long inode) {
     return Optional.ofNullable(gone.get(inode))
         .filter(d -> d.at() > opening)

@@ -27,26 +27,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files that this client has open, by handle and by inode, and those that it released before
- * all of them was flushed. The latter are kept for a while, to be flushed when it works again.
- * Thread-safe.
+ * This client's open files, by handle and by inode. A file that is released before it is fully
+ * flushed stays for a while, so that the flush can be retried. Thread-safe.
  */
 public final class Handles {
   private static final Logger LOG = LoggerFactory.getLogger(Handles.class);
 
-  /** As long as a node takes to start anew, with some reserve. */
+  /** The time that a node needs to restart, with a margin. */
   public static final Duration KEPT_UNFLUSHED = Duration.ofMinutes(5);
 
-  /** More released files are not kept: about 1 KB each. */
+  /** The limit of retained unflushed files, which take about 1 KB each. */
   static final int MAX_UNFLUSHED = 10_000;
 
   private static final class Handle {
     final OpenInode file;
 
-    /** How many losses of the file whoever has this knows of. */
+    /** The number of the file's losses that have been reported through this handle. */
     volatile int told;
 
-    /** The same, once the reply has left this process. */
+    /** Like {@link #told}, but updated only once the reply has left this process. */
     volatile int delivered;
 
     Handle(OpenInode file) {
@@ -64,9 +63,9 @@ public final class Handles {
   private final Departures departures = new Departures();
 
   /**
-   * Makes one.
+   * Creates an empty table.
    *
-   * @param opened begins to know a file
+   * @param opened creates the state of a file at its first open
    */
   public Handles(BiFunction<FileId, FileDescription, OpenInode> opened) {
     this.opened = opened;
@@ -78,11 +77,12 @@ public final class Handles {
   }
 
   /**
-   * What a flush comes to for whoever has that handle: that an OSD lost writes is told to each,
-   * whosever flush has found out.
+   * Adds unreported losses to the result of a flush. Every handle gets the error, whichever flush
+   * detected the loss.
    *
-   * @param last it is not told again
-   * @param memo of the call; if the process dies before the reply, its successor reports the loss
+   * @param last whether this call clears the error for the handle
+   * @param memo the call's record; if the process dies before the reply, its successor reports the
+   *     loss
    */
   public Result<Done> withLosses(long handle, Result<Done> flushed, boolean last, Memo memo) {
     Handle known = byHandle.get(handle);
@@ -116,18 +116,18 @@ public final class Handles {
     return byInode.get(inode);
   }
 
-  /** What the MRC says of a file, as this client must see it. */
+  /** Overlays the MRC's attributes with this client's unreported writes. */
   public Attributes overlay(Attributes a) {
     OpenInode open = byInode.get(a.inode());
     return open == null ? a : open.content().overlay(a);
   }
 
   /**
-   * Asks for something that contains attributes, and {@linkplain #overlay overlays} them. This
-   * includes files that are closed while the answer, which may predate their last writes, is under
-   * way.
+   * Sends a request and {@linkplain #overlay overlays} the attributes in its reply. This includes
+   * files that are closed while the request is in flight, because the reply may predate their last
+   * writes.
    *
-   * @param apply applies an overlay to all attributes in an answer
+   * @param apply applies an overlay to all attributes in a reply
    */
   public <T> CompletionStage<Result<T>> overlaid(
       Supplier<CompletionStage<Result<T>>> ask, BiFunction<T, UnaryOperator<Attributes>, T> apply) {
@@ -170,7 +170,10 @@ public final class Handles {
     return byInode.isEmpty();
   }
 
-  /** Before the MRC is asked for what {@link #add} takes; {@link #openingEnds} follows. */
+  /**
+   * Must be called before the description for {@link #add} is requested; {@link #openingEnds}
+   * follows.
+   */
   long openingBegins() {
     return departures.begins();
   }
@@ -180,11 +183,11 @@ public final class Handles {
   }
 
   /**
-   * One more handle.
+   * Adds a handle.
    *
-   * @param d asked for since the opening began
-   * @return empty where others have closed the file since: what is known of it may be older than
-   *     what they wrote
+   * @param d a description requested after {@link #openingBegins}
+   * @return empty if this client has closed the file since, so that the description may predate its
+   *     writes
    */
   OptionalLong add(FileId file, FileDescription d, long opening) {
     OpenInode open =
@@ -210,12 +213,12 @@ public final class Handles {
     return OptionalLong.of(handle);
   }
 
-  /** Numbers up to that one are left to {@link #renumber}. */
+  /** Reserves the handle numbers up to that one for {@link #renumber}. */
   public void beginBehind(long handle) {
     nextHandle.accumulateAndGet(handle + 1, Math::max);
   }
 
-  /** A handle gets the number that it had in another process; returns its file. */
+  /** Gives a handle the number that it had in the previous process, and returns its file. */
   public OpenInode renumber(long handle, long before) {
     Handle known = Objects.requireNonNull(byHandle.remove(handle));
     known.told = 0; // the handle is older than any loss that this process has found
@@ -224,13 +227,13 @@ public final class Handles {
     return known.file;
   }
 
-  /** The file of a handle that is no more; {@link #released} follows. */
+  /** Removes a handle and returns its file; {@link #released} follows. */
   @Nullable OpenInode remove(long handle) {
     Handle gone = byHandle.remove(handle);
     return gone == null ? null : gone.file;
   }
 
-  /** A handle is gone, after a flush that came to this. */
+  /** Completes the release of a handle, given the result of its flush. */
   void released(OpenInode open, Result<?> flushed, Instant now) {
     byInode.computeIfPresent(
         open.file().inode(),
@@ -279,7 +282,7 @@ public final class Handles {
         why);
   }
 
-  /** Says which released files are lost with this client. */
+  /** Logs the released files that are still unflushed when the client closes. */
   public void giveUp() {
     for (OpenInode o : byInode.values()) {
       if (o.releasedAt().isPresent() && !o.isClean()) {

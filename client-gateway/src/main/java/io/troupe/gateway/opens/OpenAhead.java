@@ -22,12 +22,12 @@ import java.util.stream.Stream;
 
 /**
  * Opens files ahead of a program that works through a listed directory, such as {@code grep -r} or
- * {@code cp -r}. One request has the MRC count opens of the next files; their {@code open} calls
- * then need no round trip, and closes are batched in any case. While the guesses are good, the
- * files of the subdirectories are opened too, so that a recursive walk finds them ready.
+ * {@code cp -r}. One MRC request opens the next files, so that their {@code open} calls need no
+ * round trip; closes are batched in any case. While the predictions are good, the files of the
+ * subdirectories are opened too, so that a recursive walk finds them ready.
  *
- * <p>A spare open is an ordinary counted open. So a file that another client unlinks stays readable
- * here, whenever that happens. Spare opens that no program takes are given back after {@link
+ * <p>Such a speculative (spare) open is an ordinary counted open. So a file that another client
+ * unlinks stays readable here, whenever that happens. Unused spare opens are closed after {@link
  * #KEPT}. Thread-safe.
  */
 public final class OpenAhead {
@@ -46,7 +46,7 @@ public final class OpenAhead {
   private final Timer timer;
   private final BooleanSupplier isSupported;
 
-  // Under the lock of this.
+  // Guarded by this.
   private final OpenAheadBudget budget = new OpenAheadBudget();
   private final Map<Long, SpareOpen> byInode = new HashMap<>();
 
@@ -143,8 +143,8 @@ public final class OpenAhead {
   }
 
   /**
-   * Plans a group for a directory that has none, and returns its subdirectories. Room for one group
-   * stays free for the directory in which a program is.
+   * Plans a group for a directory that has none, and returns its subdirectories. Slots for one
+   * group stay free for the directory in which a program is.
    */
   private List<Long> planAhead(long directory, List<SpareGroup> planned) {
     SpareGroup known = byDirectory.get(directory);
@@ -264,7 +264,7 @@ public final class OpenAhead {
     Optional.ofNullable(byHandle.remove(handle)).ifPresent(SpareOpen::retire);
   }
 
-  /** Gives all spare opens back. */
+  /** Closes all unused spare opens. */
   public void clear() {
     List<SpareOpen> all;
     synchronized (this) {

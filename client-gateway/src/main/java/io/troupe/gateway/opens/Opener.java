@@ -48,8 +48,8 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Opens files, makes those that are not there, and truncates them: an open that the MRC has counted
- * becomes a handle, or is given back. Thread-safe.
+ * Opens, creates and truncates files. Each open that the MRC has counted either becomes a handle or
+ * is closed again. Thread-safe.
  */
 public final class Opener implements NewOpens {
   /** A new handle, and the file's attributes as this client must see them. */
@@ -67,7 +67,7 @@ public final class Opener implements NewOpens {
   private final ChangeCalls changes;
   private volatile boolean closed;
 
-  /** Makes one; with backlogs it may create files by itself. */
+  /** Creates an opener. With backlogs, it may create files locally. */
   public Opener(
       VolumeId volume,
       ClusterPort cluster,
@@ -92,7 +92,7 @@ public final class Opener implements NewOpens {
     this.truncates = new Truncates(mrc, clock, handles, opens);
   }
 
-  /** Who tells it tells the time, too. */
+  /** Fetches the partition's incarnation, and adjusts the clock to the time in the reply. */
   private CompletionStage<Result<Incarnation>> incarnation(PartitionId partition) {
     Instant asked = clock.ownInstant();
     return mrc.incarnation(partition)
@@ -105,17 +105,17 @@ public final class Opener implements NewOpens {
             });
   }
 
-  /** Counts what is open. */
+  /** Returns the tracker of the MRCs' open counts. */
   public OpensAtMrc atMrc() {
     return opens;
   }
 
-  /** What is opened from now on is released at once. */
+  /** Closes the opener. Files that are opened from now on are released at once. */
   public void close() {
     closed = true;
   }
 
-  /** It was closed, and has told so of all that was open. */
+  /** Whether the opener is closed and has sent the closes of all files. */
   public boolean isDone() {
     return closed && handles.isEmpty() && closes.isEmpty() && opens.isIdle();
   }
@@ -129,7 +129,7 @@ public final class Opener implements NewOpens {
     return create(parent, name, mode, caller, exclusive, truncate, Memo.NONE);
   }
 
-  /** The same of a request that may come again. */
+  /** Creates a file for a request that may be resent after a takeover. */
   public CompletionStage<Result<Opened>> create(
       long parent,
       Name name,
@@ -170,7 +170,7 @@ public final class Opener implements NewOpens {
       boolean exclusive,
       boolean truncate,
       Memo memo) {
-    // If the first time has counted an open, that went with its process.
+    // Any open that the first attempt counted has ended with its process.
     CompletionStage<Result<CreatedFile>> made =
         mrc.once(
             partitionOf(parent),
@@ -194,8 +194,8 @@ public final class Opener implements NewOpens {
   }
 
   /**
-   * Has the MRC count an open of each file, all of one partition and without deferred changes. Each
-   * file in the result is to be {@linkplain #adopt adopted} or {@linkplain #close(long) closed}.
+   * Opens files at the MRC. They must be in one partition and have no buffered changes. The caller
+   * must {@linkplain #adopt adopt} or {@linkplain #close(long) close} each file in the result.
    */
   CompletionStage<Result<List<FileDescription>>> countOpens(List<Long> inodes) {
     PartitionId partition = partitionOf(inodes.getFirst());
@@ -228,7 +228,7 @@ public final class Opener implements NewOpens {
                 .orElseGet(() -> orClosed(inode, describeAtMrc(inode), since)));
   }
 
-  /** Of a file that is open, or is not. */
+  /** Truncates a file, which need not be open. */
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes, Memo memo) {
     return truncates
         .ask(new FileId(volume, inode), sizeBytes, memo)
@@ -243,7 +243,7 @@ public final class Opener implements NewOpens {
     return handles.overlay(d.attributes());
   }
 
-  /** Answers of the MRC that this client asks for meanwhile are compared with what it forgets. */
+  /** Runs an open while recording concurrent closes, which can make the MRC's reply stale. */
   private CompletionStage<Result<Opened>> opening(
       LongFunction<CompletionStage<Result<Opened>>> open) {
     long since = handles.openingBegins();
@@ -284,16 +284,15 @@ public final class Opener implements NewOpens {
               if (created.created() || (!truncate && created.file().xlocs().isEmpty())) {
                 return opened(created.file(), since);
               }
-              // A read has who writes to it alone asked how far it reaches; a create does not.
+              // Unlike a create, a describe makes the MRC fetch the size from the file's sole
+              // writer.
               return truncate
                   ? truncateOpened(inode, since)
                   : orClosed(inode, describeAtMrc(inode), since);
             });
   }
 
-  /**
-   * The name is that of a file in another partition: unless it has just gone, it is opened there.
-   */
+  /** Opens an existing file in another partition, or retries the create if it was just removed. */
   private CompletionStage<Result<Opened>> openThere(
       long parent, Name name, int mode, Caller caller, boolean truncate) {
     CompletionStage<Result<Attributes>> there =
@@ -320,7 +319,7 @@ public final class Opener implements NewOpens {
                     : failed(result));
   }
 
-  /** Both at a time: neither has to know of the other. */
+  /** Sends the open and the truncate in parallel, since they are independent. */
   private CompletionStage<Result<Opened>> openAndTruncate(long inode, long since) {
     CompletionStage<Result<FileDescription>> open = openAtMrc(inode);
     CompletionStage<Result<FileDescription>> cut =
@@ -340,7 +339,7 @@ public final class Opener implements NewOpens {
     return counted(opening, s, d -> d);
   }
 
-  /** Of a regular file the MRC counts an open that succeeds. */
+  /** Records the outcome of an open. The MRC counts only successful opens of regular files. */
   private <T> CompletionStage<Result<T>> counted(
       OpensAtMrc.Opening opening,
       CompletionStage<Result<T>> answer,
@@ -389,7 +388,7 @@ public final class Opener implements NewOpens {
     if (open != null) {
       content.opened(open);
     }
-    if (closed || open == null) { // which may have taken the handle back already
+    if (closed || open == null) { // closing the volume may have released the handle already
       var unused = release(handle.getAsLong());
       return CompletableFuture.completedFuture(
           Result.failed(Errno.EIO, "volume " + volume + " was closed"));
@@ -402,7 +401,7 @@ public final class Opener implements NewOpens {
     return mrc.about(inode).ask(partitionOf(inode), r -> new VolumeCommand.Describe(inode, r));
   }
 
-  /** Flushes what was written, and gives the handle up whatever that comes to. */
+  /** Flushes the file, and releases the handle whatever the result. */
   public CompletionStage<Result<Done>> release(long handle) {
     OpenInode open = handles.remove(handle);
     if (open == null) {
@@ -427,10 +426,10 @@ public final class Opener implements NewOpens {
   }
 
   /**
-   * Has the MRC leave the locks of an open file to this client.
+   * Asks the MRC for the right to grant an open file's locks locally.
    *
-   * @param number larger than that of all that was told of locks before
-   * @return false where it does so already
+   * @param number higher than that of all earlier lock requests
+   * @return false if this client has that right already
    */
   public CompletionStage<Result<Boolean>> claimLocks(long inode, long number) {
     return mrc.about(inode).behindDeferred(partitionOf(inode), () -> claimLocksNow(inode, number));
@@ -448,7 +447,7 @@ public final class Opener implements NewOpens {
     PartitionOpens.Asked asked = opens.claimsLocks(partition, inode);
     CompletionStage<Result<Done>> claimed =
         mrc.askWhen(
-            () -> !opens.isClosing(partition, inode), // which could take the locks away
+            () -> !opens.isClosing(partition, inode), // a close in flight could release the locks
             partition,
             r ->
                 new VolumeCommand.ClaimLocks(
@@ -514,7 +513,7 @@ public final class Opener implements NewOpens {
     }
   }
 
-  /** Tells the MRC what was closed, before a request to which it matters. */
+  /** Sends the pending closes of the inode's partition, ahead of a request that depends on them. */
   public void tellCloses(long inode) {
     closes.send(partitionOf(inode));
   }

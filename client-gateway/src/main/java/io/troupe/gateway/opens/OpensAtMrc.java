@@ -22,14 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the MRC's count of what this client has open. A Volume has it in memory; one that began
- * anew, after a crash or on another node, is told again. The rules are in {@link PartitionOpens}.
+ * Keeps the MRCs' counts of this client's opens correct. A Volume holds them in memory, so they are
+ * reported again after it restarts or fails over. {@link PartitionOpens} has the protocol.
  * Thread-safe.
  */
 public final class OpensAtMrc {
   private static final Logger LOG = LoggerFactory.getLogger(OpensAtMrc.class);
 
-  /** An open that is asked for. */
+  /** An open request in flight. */
   public static final class Opening {
     private final PartitionId partition;
     private final PartitionOpens.Opening opening;
@@ -48,9 +48,10 @@ public final class OpensAtMrc {
   private volatile Runnable whenBegunAnew = () -> {};
 
   /**
-   * For one session, which has nothing open yet.
+   * Creates the reporter for a session without opens.
    *
-   * @param incarnations asks a Volume once, while the session is not durable
+   * @param incarnations fetches a Volume's incarnation without retries; used while the session is
+   *     not durable
    */
   public OpensAtMrc(
       ClusterPort cluster,
@@ -63,19 +64,18 @@ public final class OpensAtMrc {
     this.session = session;
   }
 
-  /** Somebody else has something to tell an MRC that has begun anew, too. */
+  /** Sets the listener that reports other state to a restarted MRC. */
   public void whenBegunAnew(Runnable tells) {
     whenBegunAnew = tells;
   }
 
-  /** For whom what is opened is open. */
+  /** Returns the session that owns the opens. */
   public ActorRef<SessionEvent> session() {
     return session;
   }
 
   /**
-   * What is open is open for another session from now on, which has nothing open yet: all is told
-   * anew. What was counted for the one before goes when that ends.
+   * Moves all opens to a new session and reports them again. The old session's counts end with it.
    */
   public void continueAs(ActorRef<SessionEvent> next) {
     synchronized (this) {
@@ -123,20 +123,21 @@ public final class OpensAtMrc {
     return of(partition).hasReported();
   }
 
-  /** Which one serves a partition, as far as this client knows. */
+  /** Returns the last known incarnation of the partition's Volume. */
   public synchronized Optional<Incarnation> incarnation(PartitionId partition) {
     PartitionOpens p = partitions.get(partition);
     return p == null ? Optional.empty() : p.incarnation();
   }
 
-  /** Whether the MRC is known to leave the locks of a file to this client. */
+  /** Whether the MRC has confirmed that this client may grant the file's locks locally. */
   public synchronized boolean hasLocks(PartitionId partition, long inode) {
     PartitionOpens p = partitions.get(partition);
     return p != null && p.hasLocks(inode);
   }
 
   /**
-   * Before they are asked for, of a file that is open; {@link #locksAnswered} follows with that.
+   * Registers a lock claim on an open file before it is sent. Pass the result to {@link
+   * #locksAnswered}.
    */
   synchronized PartitionOpens.Asked claimsLocks(PartitionId partition, long inode) {
     return of(partition).claimsLocks(inode);
@@ -152,7 +153,9 @@ public final class OpensAtMrc {
     return of(partition).hasStrayClose(inode);
   }
 
-  /** Others lock the file, too: the MRC tells from now on whose its locks are. */
+  /**
+   * Drops the claim because other clients lock the file too. The MRC grants its locks from now on.
+   */
   public synchronized void sharesLocks(PartitionId partition, long inode) {
     PartitionOpens p = partitions.get(partition);
     if (p != null) {
@@ -160,7 +163,7 @@ public final class OpensAtMrc {
     }
   }
 
-  /** Whether that settles it; else it is to be asked again. */
+  /** Handles the reply to a lock claim; returns false if the claim must be sent again. */
   synchronized boolean locksAnswered(
       PartitionId partition, long inode, Result<Done> answer, PartitionOpens.Asked asked) {
     boolean given = answer instanceof Result.Ok<Done>;
@@ -168,12 +171,12 @@ public final class OpensAtMrc {
     return !(given || refused) || of(partition).locksAnswered(inode, given, asked);
   }
 
-  /** Whether the MRCs have been told all that is open. */
+  /** Whether all opens have been reported to the MRCs. */
   public synchronized boolean hasTold() {
     return partitions.values().stream().allMatch(PartitionOpens::hasTold);
   }
 
-  /** Before an open is sent. The first of all has the incarnation asked for. */
+  /** Registers an open before it is sent. The first one also fetches the incarnation. */
   public Opening opening(PartitionId partition, OptionalLong inode) {
     PartitionOpens.Opening opening;
     boolean asks;
@@ -188,7 +191,7 @@ public final class OpensAtMrc {
     return new Opening(partition, opening);
   }
 
-  /** It succeeded. */
+  /** Records a successful open. */
   public void opened(Opening o, long inode) {
     synchronized (this) {
       of(o.partition).opened(o.opening, inode);
@@ -196,12 +199,12 @@ public final class OpensAtMrc {
     tell(o.partition);
   }
 
-  /** It did not. */
+  /** Records a failed open. */
   public synchronized void failed(Opening o) {
     of(o.partition).failed(o.opening);
   }
 
-  /** Gives opens back, one for each time that an inode is named. */
+  /** Closes one open for each occurrence of an inode in the list. */
   public void close(PartitionId partition, List<Long> inodes) {
     Optional<PartitionOpens.Closing> now;
     synchronized (this) {
@@ -215,7 +218,10 @@ public final class OpensAtMrc {
     return partitions.values().stream().noneMatch(PartitionOpens::holdsBack);
   }
 
-  /** Called every second or so: asks where something is open, and tells what was not told. */
+  /**
+   * Polls the partitions with open files, and resends unacknowledged reports. Called about once a
+   * second.
+   */
   public void tick() {
     List<PartitionId> all;
     synchronized (this) {
@@ -323,7 +329,7 @@ public final class OpensAtMrc {
     closes.ifPresent(c -> send(partition, c));
   }
 
-  /** What is not answered the next tick sends again. */
+  /** Sends a batch of closes. The next tick resends it if no reply comes. */
   private void send(PartitionId partition, PartitionOpens.Closing closes) {
     CompletionStage<Result<Done>> s =
         askVolume(

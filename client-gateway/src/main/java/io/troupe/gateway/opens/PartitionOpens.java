@@ -19,23 +19,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a client has open in one partition, as the Volume should have counted it, and what of it is
- * to be told again since the Volume began anew. It counts up to what it is told. So that this comes
- * to what the client has:
+ * Tracks a client's open counts in one partition, and which of them must be reported again after
+ * the Volume restarts. A report raises the Volume's count to the reported value. These rules make
+ * both counts agree:
  *
  * <ul>
- *   <li>a file is told while no close of it is under way, and none is sent until that is
- *       acknowledged;
- *   <li>an open that is answered meanwhile may be one of those told or one more, so that its file
- *       is told once more;
- *   <li>closes are sent under a number, and again until they are answered: the Volume carries each
- *       number out once.
+ *   <li>A file is reported only while no close of it is in flight, and no close is sent until the
+ *       report is acknowledged.
+ *   <li>The report may absorb an open that is answered meanwhile, so that file is reported again.
+ *   <li>Closes are numbered, and resent until they are answered. The Volume applies each number
+ *       once.
  * </ul>
  *
  * <p>Not thread-safe; no I/O.
  */
 final class PartitionOpens {
-  /** An open that is asked for. */
+  /** An open request in flight. */
   static final class Opening {
     private final OptionalLong inode;
     private boolean inPass;
@@ -50,13 +49,13 @@ final class PartitionOpens {
     }
   }
 
-  /** Told together, in one message. */
+  /** Open counts that are reported in one message. */
   record Page(Incarnation incarnation, long round, List<OpenCount> files, Set<Long> inodes) {}
 
   /** Closes sent together, in one message. */
   record Closing(Incarnation incarnation, long number, List<Long> inodes) {}
 
-  /** Numbers of closes under way are less than this apart: half of what a Volume can tell. */
+  /** Bounds the range of close numbers in flight, to half of the Volume's deduplication window. */
   private static final int MAX_APART = 32;
 
   private Optional<Incarnation> incarnation = Optional.empty();
@@ -69,26 +68,26 @@ final class PartitionOpens {
   private long closings;
   private final SortedMap<Long, List<Long>> sent = new TreeMap<>();
 
-  /** Of those that were sent: to somebody who may not have counted the opens that they end. */
+  /** Close batches in flight whose opens the current incarnation may not have counted. */
   private final Set<Long> strays = new HashSet<>();
 
-  /** Of those that were sent: nobody answered. */
+  /** Close batches that got no reply. */
   private final Set<Long> unanswered = new LinkedHashSet<>();
 
-  /** Who tells whose the locks of a file are. */
+  /** The state of this client's right to grant a file's locks locally. */
   private enum Claim {
-    /** The Volume was asked to leave that to this client, which has no locks of the file yet. */
+    /** The claim was requested, and this client has no locks on the file yet. */
     ASKED,
-    /** An earlier incarnation did, so that there may be some. */
+    /** An earlier incarnation granted the claim, so locks may exist. */
     KNOWN,
-    /** The Volume has said since it began that this client does. */
+    /** The current incarnation has granted the claim. */
     GIVEN
   }
 
   /**
-   * Who was asked for locks.
+   * The incarnation and session in which a claim was sent.
    *
-   * @param names how often this client has got another name before
+   * @param names the number of earlier session resets
    */
   record Asked(Optional<Incarnation> incarnation, long names) {}
 
@@ -98,15 +97,17 @@ final class PartitionOpens {
   private final Set<Long> toTell = new LinkedHashSet<>();
   private Optional<Page> page = Optional.empty();
 
-  /** Of all that was open when another incarnation was seen: what it has not been told yet. */
+  /**
+   * The files that were open when a new incarnation was seen, and have not been reported to it yet.
+   */
   private final Set<Long> pass = new HashSet<>();
 
   // ---- opens and closes
 
   /**
-   * An open is about to be asked for.
+   * Registers an open that is about to be sent.
    *
-   * @param inode empty where the answer tells it
+   * @param inode empty if only the reply reveals it
    */
   Opening begin(OptionalLong inode) {
     Opening opening = new Opening(inode);
@@ -117,12 +118,12 @@ final class PartitionOpens {
     return opening;
   }
 
-  /** It succeeded. */
+  /** Records a successful open. */
   void opened(Opening opening, long inode) {
     underWay.remove(opening);
     int n = counts.merge(inode, 1, Integer::sum);
-    // Seen by an incarnation that is no more, or swallowed by what was told meanwhile; a single
-    // open is nothing that could be swallowed.
+    // An earlier incarnation may have counted the open, or a concurrent report may have absorbed
+    // it. A file's only open cannot be absorbed.
     if (opening.inPass || (opening.inPage && n > 1)) {
       toTell.add(inode);
     }
@@ -133,8 +134,8 @@ final class PartitionOpens {
   }
 
   /**
-   * Opens are given back; returns what to send now, of which {@link #closed} or {@link #notClosed}
-   * is to be told. The rest waits for that, or for what is being told.
+   * Queues closes, and returns the batch to send now; {@link #closed} or {@link #notClosed}
+   * follows. The remaining closes wait for that reply, or for a report.
    */
   Optional<Closing> close(List<Long> inodes) {
     heldBack.addAll(inodes);
@@ -172,7 +173,7 @@ final class PartitionOpens {
     return toTell.contains(inode) || (page.isPresent() && page.get().inodes().contains(inode));
   }
 
-  /** The Volume has them; returns what waited for that, as {@link #close} does. */
+  /** Handles an acknowledged batch, and returns the next one, as {@link #close} does. */
   Optional<Closing> closed(Closing which) {
     List<Long> inodes = sent.remove(which.number());
     if (inodes != null) {
@@ -185,14 +186,14 @@ final class PartitionOpens {
     return nextClosing();
   }
 
-  /** Nobody answered: they may have arrived, and are sent again under their number. */
+  /** Handles a missing reply. The batch may have arrived, so it is resent with the same number. */
   void notClosed(Closing which) {
     if (sent.containsKey(which.number())) {
       unanswered.add(which.number());
     }
   }
 
-  /** There is another incarnation by now, which may have counted what was opened since. */
+  /** Handles a batch that reached a newer incarnation, which may have counted later opens. */
   void staleCloses(Closing which) {
     if (incarnation.filter(which.incarnation()::equals).isPresent()) {
       incarnation = Optional.empty();
@@ -200,7 +201,7 @@ final class PartitionOpens {
     notClosed(which);
   }
 
-  /** What to send again; for each, the same follows as for the first time. */
+  /** Returns the batches to resend. Their replies are handled like those of first attempts. */
   List<Closing> again() {
     if (incarnation.isEmpty()) {
       return List.of();
@@ -215,8 +216,8 @@ final class PartitionOpens {
   }
 
   /**
-   * Whether a close of the file is under way. A Volume that has begun anew may take an open that it
-   * has counted since for the one that ends, and all that goes with the last one.
+   * Whether a close of the file is in flight. A restarted Volume may apply it to a newer open, and
+   * then release the locks as at a last close.
    */
   boolean isClosing(long inode) {
     return closing.containsKey(inode);
@@ -233,15 +234,15 @@ final class PartitionOpens {
 
   // ---- locks
 
-  /** Whether the Volume is known to leave the locks of a file to this client. */
+  /** Whether the Volume has confirmed that this client may grant the file's locks locally. */
   boolean hasLocks(long inode) {
     return locks.get(inode) == Claim.GIVEN;
   }
 
   /**
-   * The Volume is asked for them, and may have given them even where no answer comes.
+   * Registers a lock claim, which the Volume may grant even if no reply comes.
    *
-   * @return which one, as far as it is known
+   * @return the current incarnation, if known, and session
    */
   Asked claimsLocks(long inode) {
     locks.putIfAbsent(inode, Claim.ASKED);
@@ -270,17 +271,17 @@ final class PartitionOpens {
     }
   }
 
-  /** From now on the Volume tells whose they are. */
+  /** Drops the claim. The Volume grants the file's locks from now on. */
   void sharesLocks(long inode) {
     locks.remove(inode);
   }
 
   /**
-   * The answer to that.
+   * Handles the reply to a lock claim.
    *
-   * @param asked as it was told then
-   * @return false where another one may serve since, or knows this client by another name: it is to
-   *     be asked again
+   * @param asked the result of {@link #claimsLocks}
+   * @return false if the incarnation or session has changed since, so that the claim must be sent
+   *     again
    */
   boolean locksAnswered(long inode, boolean given, Asked asked) {
     if (!given) {
@@ -294,7 +295,9 @@ final class PartitionOpens {
 
   // ---- the incarnation
 
-  /** Whether to ask now; then {@link #answered} or {@link #unanswered} follows. */
+  /**
+   * Whether to poll the incarnation now; if so, {@link #answered} or {@link #unanswered} follows.
+   */
   boolean asks() {
     boolean isUsed =
         !(counts.isEmpty() && underWay.isEmpty() && sent.isEmpty() && heldBack.isEmpty());
@@ -311,7 +314,7 @@ final class PartitionOpens {
     return incarnation.isEmpty();
   }
 
-  /** Who counts knows nothing of this client any more, whether or not it has begun anew. */
+  /** Records that the Volume may have no state of this client, whether or not it has restarted. */
   void unknownAgain() {
     names++;
     locks.replaceAll((inode, claim) -> claim == Claim.ASKED ? claim : Claim.KNOWN);
@@ -319,12 +322,14 @@ final class PartitionOpens {
     page = Optional.empty();
   }
 
-  /** Nothing is left to be told. */
+  /** Whether no open count is left to report. */
   boolean hasTold() {
     return toTell.isEmpty() && page.isEmpty() && (incarnation.isPresent() || counts.isEmpty());
   }
 
-  /** Nor is an open under way that an earlier incarnation may have counted. */
+  /**
+   * Like {@link #hasTold}, and no open that an earlier incarnation may have counted is in flight.
+   */
   boolean hasReported() {
     return hasTold() && underWay.stream().noneMatch(o -> o.inPass);
   }
@@ -333,7 +338,7 @@ final class PartitionOpens {
     asking = false;
   }
 
-  /** Whether it is another one than before. */
+  /** Handles the reply to a poll; returns whether the incarnation has changed. */
   boolean answered(Incarnation now) {
     asking = false;
     if (incarnation.filter(now::equals).isPresent()) {
@@ -350,9 +355,9 @@ final class PartitionOpens {
     return true;
   }
 
-  // ---- telling
+  // ---- reporting
 
-  /** What to tell now, if anything; then {@link #told} or {@link #notTold} follows. */
+  /** Returns the next page to report, if any; {@link #told} or {@link #notTold} follows. */
   Optional<Page> nextPage() {
     if (incarnation.isEmpty() || page.isPresent()) {
       return Optional.empty();
@@ -377,7 +382,10 @@ final class PartitionOpens {
     return page;
   }
 
-  /** It was acknowledged; returns closes that waited for that, as {@link #close} does. */
+  /**
+   * Handles an acknowledged page, and returns the closes that waited for it, as {@link #close}
+   * does.
+   */
   Optional<Closing> told(Page which) {
     if (!isCurrent(which)) {
       return Optional.empty();
@@ -387,7 +395,7 @@ final class PartitionOpens {
     return nextClosing();
   }
 
-  /** Nobody answered: it may have arrived, and is told again. */
+  /** Handles a missing reply. The page may have arrived, and its files are reported again. */
   void notTold(Page which) {
     if (isCurrent(which)) {
       page = Optional.empty();
@@ -395,7 +403,7 @@ final class PartitionOpens {
     }
   }
 
-  /** There is another incarnation by now. */
+  /** Handles a page that reached a newer incarnation. */
   void stale(Page which) {
     if (isCurrent(which)) {
       notTold(which);

@@ -81,7 +81,7 @@ final class SpareOpen {
     }
   }
 
-  /** Frees the content. A fetch that is under way stays known, since reads may wait for it. */
+  /** Frees the prefetched data. A fetch in flight is retained, since reads may wait for it. */
   synchronized void retire() {
     isRetired = true;
     if (fetch != null && fetch.isDone()) {

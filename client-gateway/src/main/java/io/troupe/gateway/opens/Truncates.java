@@ -18,7 +18,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * Truncates files, open or not. Thread-safe.
  *
- * @param opens says for which session files are open
+ * @param opens supplies the session that owns the opens
  */
 record Truncates(Mrc mrc, MrcClock clock, Handles handles, OpensAtMrc opens) {
   CompletionStage<Result<FileDescription>> ask(FileId file, long sizeBytes, Memo memo) {

@@ -1,8 +1,8 @@
 /**
- * What a client has open. {@link io.troupe.gateway.opens.Opener} opens, creates and truncates;
- * {@link io.troupe.gateway.opens.Handles} has the handles; {@link
- * io.troupe.gateway.opens.OpensAtMrc} has the MRCs count them. It reports the opens again after an
- * MRC restarts, and resends closes until they are answered. {@link
+ * A client's open files. {@link io.troupe.gateway.opens.Opener} opens, creates and truncates files,
+ * and {@link io.troupe.gateway.opens.Handles} stores the handles. {@link
+ * io.troupe.gateway.opens.OpensAtMrc} maintains the MRCs' open counts: it reports the opens again
+ * after an MRC restarts, and resends closes until they are answered. {@link
  * io.troupe.gateway.opens.OpenAhead} and {@link io.troupe.gateway.opens.ContentPrefetch} open and
  * read files ahead of a directory scan.
  */

@@ -31,9 +31,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lets a trusted client use nodes of release 0.2, which can track its sessions only over Artery.
- * The proxies that a newer node would keep for the sessions live here, in a remote ActorSystem that
- * runs only while such nodes are in use. If that system becomes unusable, its sessions are reported
- * as given up, and the next connection starts another. Thread-safe.
+ * The session proxies that a newer node would keep live here, in a remote ActorSystem that runs
+ * only while such nodes are in use. If that system becomes unusable, its sessions are reported as
+ * expired, and the next connection starts another. Thread-safe.
  */
 final class ArteryAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(ArteryAdapter.class);

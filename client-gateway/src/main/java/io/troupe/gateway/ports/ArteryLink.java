@@ -42,7 +42,7 @@ final class ArteryLink implements NodeLink {
   private final Set<CompletableFuture<byte[]>> unanswered = ConcurrentHashMap.newKeySet();
   private final AtomicInteger unansweredPings = new AtomicInteger();
 
-  /** The node's gateway actor, which is another one after a restart. */
+  /** The node's gateway actor, whose identity changes with a restart. */
   private final AtomicReference<@Nullable Object> incarnation = new AtomicReference<>();
 
   private volatile boolean closed;

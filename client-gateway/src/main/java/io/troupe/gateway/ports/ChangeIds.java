@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Names for the changes of one client. The lowest place that is free is taken, so that a client
- * uses as many as it ever has under way at a time. Thread-safe.
+ * Allocates the operation ids of one client's changes. It takes the lowest free slot, so a client
+ * uses only as many slots as its peak number of changes in flight. Thread-safe.
  */
 final class ChangeIds {
   private final UUID client;
@@ -19,7 +19,7 @@ final class ChangeIds {
     this.client = client;
   }
 
-  /** A name for a new change; empty when as many as there may be are under way. */
+  /** Returns the id for a new change, or empty if all slots are in use. */
   synchronized Optional<OperationId> take() {
     int place = taken.nextClearBit(0);
     if (place == OperationId.PLACES) {
@@ -32,7 +32,7 @@ final class ChangeIds {
     return Optional.of(new OperationId(client, place, ++numbers[place]));
   }
 
-  /** Nobody asks for that change any more. */
+  /** Frees the slot of a change that will not be retried. */
   synchronized void giveBack(OperationId id) {
     taken.clear(id.place());
   }

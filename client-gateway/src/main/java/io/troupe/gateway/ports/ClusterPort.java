@@ -26,15 +26,16 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Asks entities, once. Answers always come, at the latest after a timeout, as values: no method
- * throws. Where nobody answered, or the owner is known to be offline, that is EAGAIN of Volumes and
- * Files, ETIMEDOUT of Replicas, for those who ask again, and EIO of the DIR.
+ * Sends requests to the cluster's entities, without retries. Every request completes with a value,
+ * at the latest after a timeout, and no method throws. If there is no reply or the target is known
+ * to be offline, the result is EAGAIN for Volumes and Files and ETIMEDOUT for Replicas, which
+ * callers retry, and EIO for the DIR.
  */
 public interface ClusterPort {
   <T> CompletionStage<Result<T>> askVolume(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command);
 
-  /** Asks that node about a partition that it keeps, whether or not it is the master. */
+  /** Sends a request to a specific member of a partition, whether or not it is the master. */
   <T> CompletionStage<Result<T>> askMember(
       NodeId node,
       PartitionId partition,
@@ -46,7 +47,7 @@ public interface ClusterPort {
   <T> CompletionStage<Result<T>> askReplica(
       OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command);
 
-  /** For what may take longer than answers do as a rule: waits for it as long as told. */
+  /** Sends a potentially slow request, with an explicit timeout. */
   default <T> CompletionStage<Result<T>> askReplica(
       OsdId osd,
       FileId file,
@@ -58,44 +59,45 @@ public interface ClusterPort {
   <T> CompletionStage<Result<T>> askDirectory(
       Function<ActorRef<Result<T>>, DirectoryCommand> command);
 
-  /**
-   * Which node has the content of an OSD; of a set of them, which serves it, as far as is known.
-   */
+  /** Returns the node of an OSD, or the presumed master of a replica set. */
   default Optional<NodeId> nodeOf(OsdId osd) {
     return osd.isSet() ? Optional.empty() : Optional.of(osd.node());
   }
 
-  /** Those of which one may serve the content of an OSD, as far as is known, likely ones first. */
+  /** Returns the nodes that may serve an OSD or replica set, the most likely first. */
   default List<NodeId> nodesOf(OsdId osd) {
     return nodeOf(osd).stream().toList();
   }
 
-  /** That node did not serve the content of an OSD: perhaps another one does. */
+  /** Reports that a node did not serve the OSD or replica set, so that another is tried next. */
   default void refused(OsdId osd, NodeId by) {}
 
   /**
-   * What a node of a set has come to, when it was asked for its content.
+   * Records the outcome of a data request to a member of a replica set.
    *
-   * @param refused it has answered that it does not serve it
+   * @param refused whether the member replied that it does not serve the set
    */
   default void asked(OsdId osd, NodeId node, boolean refused) {}
 
-  /** What the key of this client allows, where it is a guest. */
+  /** Returns the grant of this client's key, if the client is untrusted. */
   default Optional<Grant> grant() {
     return Optional.empty();
   }
 
-  /** Whether MRCs and OSDs look at each file that this client uses. */
+  /** Whether the key is restricted, so that MRCs and OSDs authorize each file access. */
   default boolean isLimited() {
     return grant().filter(Grant::isLimited).isPresent();
   }
 
-  /** Of a guest: see {@link io.troupe.gateway.relay.RelayCommand.Use}. */
+  /**
+   * Requests access to a file for an untrusted client; see {@link
+   * io.troupe.gateway.relay.RelayCommand.Use}.
+   */
   default CompletionStage<Result<byte[]>> askGate(FileId file, OptionalInt uid, int rights) {
     return unreachable(Errno.EOPNOTSUPP, "this client is no guest");
   }
 
-  /** Whether the directory says that the volume has that. */
+  /** Whether the volume has that feature, according to the cached view of the DIR. */
   default boolean has(VolumeId volume, VolumeFeature feature) {
     return view().volume(volume).filter(v -> v.policy().features().contains(feature)).isPresent();
   }
@@ -106,9 +108,8 @@ public interface ClusterPort {
   CompletionStage<DirectoryView> refresh();
 
   /**
-   * The answer to a request to a partition of a volume where it is known that nobody would give
-   * one. Of a volume that was removed it is final: who waited for an MRC would wait in vain, and a
-   * mount could not be unmounted.
+   * Returns an immediate failure if the partition is known to be unreachable. For a removed volume
+   * the error is permanent, because retries would be futile and would block an unmount.
    */
   default <T> Optional<CompletionStage<Result<T>>> refusal(PartitionId partition) {
     DirectoryView view = view();
@@ -124,7 +125,7 @@ public interface ClusterPort {
     return whyUnreachable(record.get().keepers()).map(why -> unreachable(Errno.EAGAIN, why));
   }
 
-  /** Why none of those who keep a partition would answer now, if that is known. */
+  /** Returns a reason if all members of a partition are known to be offline. */
   private Optional<String> whyUnreachable(List<NodeId> keepers) {
     Optional<String> why = Optional.empty();
     for (NodeId keeper : keepers) {
@@ -136,7 +137,7 @@ public interface ClusterPort {
     return why;
   }
 
-  /** Why a request to a node would not be answered now, if that is known. */
+  /** Returns an error detail if the node is known to be offline. */
   default Optional<String> whyOffline(NodeId node, String role) {
     return view()
         .service(node)

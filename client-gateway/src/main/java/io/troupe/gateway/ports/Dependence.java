@@ -4,11 +4,9 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.gateway.delegation.Holder;
 import java.util.List;
 
-/**
- * Which of the changes that its client has deferred an MRC has to have before it gets a request.
- */
+/** Selects the client's queued metadata changes that must reach the MRC before a request. */
 sealed interface Dependence {
-  /** Those that have to be handed over. */
+  /** Returns the partitions whose backlogs must be flushed. */
   List<Integer> partitions(Holder holder, PartitionId asked);
 
   record OnSubject(long subject) implements Dependence {

@@ -13,11 +13,11 @@ import java.util.SequencedSet;
 import java.util.UUID;
 
 /**
- * The nodes by which a client from outside reaches the cluster: those that it was told, and where
- * none of them answers others that it has heard of. Thread-safe; no I/O.
+ * The addresses through which a remote client reaches the cluster: the configured seeds, with
+ * discovered nodes as a fallback. Thread-safe; no I/O.
  */
 public final class Entrances {
-  /** Others, and different ones each time: those that stand together may be away together. */
+  /** The sample is random, because nodes that are adjacent in the view may fail together. */
   private static final int MOST_OTHERS = 8;
 
   private final List<String> told;
@@ -25,10 +25,10 @@ public final class Entrances {
   private Optional<UUID> cluster = Optional.empty();
 
   /**
-   * Makes them.
+   * Parses the seeds.
    *
    * @param addresses {@code host:port} or {@code host}, with commas between several
-   * @throws IllegalArgumentException for what is no address
+   * @throws IllegalArgumentException if an address is malformed
    */
   public Entrances(String addresses) {
     this.told =
@@ -39,12 +39,12 @@ public final class Entrances {
     this.last = told.getFirst();
   }
 
-  /** For people. */
+  /** Returns the seeds as text for messages. */
   public String told() {
     return String.join(", ", told);
   }
 
-  /** The one that has answered last; the first where none has. */
+  /** Returns the address that replied last, or initially the first seed. */
   public String last() {
     return last;
   }
@@ -54,17 +54,17 @@ public final class Entrances {
   }
 
   /**
-   * Whether a node is of the cluster that this client uses, which is that of the first one. Another
-   * one may have come to an address since, and knows nothing of what is open here.
+   * Whether a node is in the same cluster as the first one contacted. An address may have passed to
+   * another cluster, which does not know this client's open files.
    *
-   * @param found its cluster; empty where it does not tell
+   * @param found the node's cluster id; empty if it reports none
    */
   synchronized boolean isOfCluster(Optional<UUID> found) {
     cluster = cluster.or(() -> found);
     return found.isEmpty() || found.equals(cluster);
   }
 
-  /** Who is to be asked, and the next ones where that is in vain. */
+  /** Returns the addresses to try, in order. */
   public List<String> inTurn(DirectoryView view) {
     SequencedSet<String> all = new LinkedHashSet<>();
     all.add(last);

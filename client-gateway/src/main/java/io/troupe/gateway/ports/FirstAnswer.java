@@ -12,16 +12,16 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Asks several, or several times, for the same thing: one answer suffices. */
+/** Sends the same request to several targets, or several times, and uses the first reply. */
 public final class FirstAnswer {
   private FirstAnswer() {}
 
   /**
-   * The first answer; fails as soon as all have.
+   * Returns the first successful reply, or fails once all targets have failed.
    *
-   * @param whom not empty; the first one is asked alone at the beginning
-   * @param headStart for him, unless he fails earlier
-   * @param ask does not block; each stage completes or fails
+   * @param whom the targets, at least one; initially only the first is tried
+   * @param headStart the delay before the others are tried, unless the first fails earlier
+   * @param ask must not block; each stage must eventually complete or fail
    */
   static <W, T> CompletionStage<T> of(
       List<W> whom, Duration headStart, Function<W, CompletionStage<T>> ask) {
@@ -57,8 +57,8 @@ public final class FirstAnswer {
   }
 
   /**
-   * Asks again at intervals, and waits for the first answer to any of these questions; those that
-   * fail are passed over.
+   * Repeats a request at intervals, and waits for the first reply to any attempt. Failures are
+   * ignored.
    */
   public static <T> T await(Supplier<CompletionStage<T>> ask, Duration interval, Duration limit)
       throws ExecutionException, InterruptedException, TimeoutException {
@@ -75,7 +75,7 @@ public final class FirstAnswer {
     }
   }
 
-  /** Whom one cannot even ask does not keep the others from being asked. */
+  /** Turns an exception into a failed stage, so that the other targets are still tried. */
   private static <W, T> CompletionStage<T> answer(Function<W, CompletionStage<T>> ask, W one) {
     try {
       return ask.apply(one);

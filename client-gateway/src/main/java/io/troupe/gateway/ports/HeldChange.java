@@ -12,7 +12,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** One change or open of a client on its way, as its holder has to hear of it. */
+/** Reports the progress of one change or open request to the client's delegation holder. */
 final class HeldChange {
   private final Holder holder;
   private final PartitionId partition;
@@ -23,7 +23,7 @@ final class HeldChange {
 
   private final AtomicBoolean isToCome = new AtomicBoolean(true);
 
-  /** {@link #ended} follows. */
+  /** The caller must eventually call {@link #ended}. */
   HeldChange(Holder holder, PartitionId partition) {
     this.holder = holder;
     this.partition = partition;
@@ -36,7 +36,6 @@ final class HeldChange {
     }
   }
 
-  /** Before each attempt is made. */
   void asks(Attempt attempt) {
     if (attempt.again()) {
       isFirst = false;
@@ -45,7 +44,9 @@ final class HeldChange {
     stamp = holder.asks(partition);
   }
 
-  /** Before it is sent: returns it as that of the holder. */
+  /**
+   * Registers the command before it is sent, and returns the attempt tagged with the holder's id.
+   */
   Attempt of(Attempt attempt, VolumeCommand.Repeatable command) {
     switch (command) {
       case VolumeCommand.OpenFile c -> open = Optional.of(c);
@@ -74,7 +75,7 @@ final class HeldChange {
     return attempt.heldBy(holder.id(), false);
   }
 
-  /** With its last answer, or without any. */
+  /** Reports the final reply, which is null if there was none. */
   void ended(@Nullable Result<?> result) {
     hasCome();
     Result<?> answer = result == null ? Result.failed(Errno.EIO) : result;

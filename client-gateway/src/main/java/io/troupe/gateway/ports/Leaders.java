@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A client's one cache of which member leads a partition or a set. It is only a hint, because a
- * member that does not lead refuses. Thread-safe.
+ * A client's single cache of the master of each partition and replica set. It is only a hint,
+ * because other members refuse requests. Thread-safe.
  */
 final class Leaders {
   /** Entries of removed volumes are never used again, so a full cache starts over. */
@@ -23,7 +23,7 @@ final class Leaders {
     return leader != null && members.contains(leader) ? leader : members.getFirst();
   }
 
-  /** All members, beginning with the presumed leader. */
+  /** Returns all members, beginning with the presumed master. */
   List<NodeId> inOrder(Object group, List<NodeId> members) {
     List<NodeId> all = new ArrayList<>(members);
     Collections.rotate(all, -members.indexOf(of(group, members)));
@@ -39,7 +39,7 @@ final class Leaders {
     }
   }
 
-  /** Presumes that the member after {@code node} leads. */
+  /** Presumes that the member after {@code node} is the master. */
   void skip(Object group, List<NodeId> members, NodeId node) {
     set(group, members.get((members.indexOf(node) + 1) % members.size()));
   }

@@ -17,7 +17,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.LoggerFactory;
 
-/** What a client's request links need from their process. Thread-safe. */
+/** The security, serialization and scheduling services that a client's links need. Thread-safe. */
 public sealed interface LinkContext {
   Security security();
 

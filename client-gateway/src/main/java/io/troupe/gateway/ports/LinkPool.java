@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 final class LinkPool {
   private static final Logger LOG = LoggerFactory.getLogger(LinkPool.class);
 
-  /** Between two attempts to connect to one node. */
+  /** The minimum interval between two attempts to connect to one node. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** How long a connection attempt has before other nodes are preferred. */
@@ -87,7 +87,10 @@ final class LinkPool {
   /** Former gateways, which may still answer requests that cannot be repeated. */
   private final Set<Slot> draining = ConcurrentHashMap.newKeySet();
 
-  /** Where nodes were reached as gateways. Their registered names may not resolve here. */
+  /**
+   * The addresses at which nodes were reached as gateways. Their registered names may not resolve
+   * here.
+   */
   private final Map<NodeId, String> aliases = new ConcurrentHashMap<>();
 
   private final AtomicBoolean isGatewaySuspect = new AtomicBoolean();

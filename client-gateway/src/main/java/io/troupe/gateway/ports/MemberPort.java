@@ -22,11 +22,11 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * As a node of the cluster: straight to the entities.
+ * Sends requests directly to the entities, for a client inside a cluster node.
  *
- * @param attempt how long a Volume may take to answer
- * @param timeout the same of other entities
- * @param slowTimeout for what takes a while: making and removing volumes
+ * @param attempt the timeout of a request to a Volume
+ * @param timeout the timeout for other entities
+ * @param slowTimeout the timeout of slow requests, such as creating and removing volumes
  */
 public record MemberPort(
     Entities entities, Registry registry, Duration attempt, Duration timeout, Duration slowTimeout)

@@ -43,18 +43,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks Volumes and Files, and asks again when nobody answered: whoever uses a file system sees at
- * most a pause while an MRC is started anew or another takes over. EIO when that takes too long.
+ * Sends requests to Volumes and Files, and retries those that get no reply. Applications see only a
+ * pause while an MRC restarts or fails over, and EIO if that exceeds the timeout.
  */
 public final class Mrc {
   private static final Logger LOG = LoggerFactory.getLogger(Mrc.class);
 
-  /** No key has such a name. */
+  /** Starts with "@", so it cannot be mistaken for the name of a key. */
   private static final String MACHINE = machine();
 
   private static final Duration COMMIT = Duration.ofSeconds(1);
 
-  /** MRCs forget what a change came to after twice that: not even a hard mount asks for longer. */
+  /**
+   * MRCs forget the result of a change after twice this time, so even a hard mount retries no
+   * longer.
+   */
   private static final Duration REMEMBERED = Duration.ofDays(1);
 
   private final ClusterPort cluster;
@@ -86,10 +89,10 @@ public final class Mrc {
   }
 
   /**
-   * For one client.
+   * Creates the instance for one client.
    *
-   * @param retry how long and how often it asks
-   * @param durability of volumes that have none of their own
+   * @param retry the retry policy
+   * @param durability the default for volumes that set none
    */
   public Mrc(ClusterPort cluster, Retry retry, MetadataDurability durability) {
     this(
@@ -104,9 +107,9 @@ public final class Mrc {
   }
 
   /**
-   * For a client whose {@linkplain #read reads} any node answers that keeps the partition.
+   * Creates a client whose {@linkplain #read reads} any member of a partition may serve.
    *
-   * @param staleness they may be that old, and older where no master is to be found
+   * @param staleness the staleness bound, which reads may exceed while there is no master
    */
   public static Mrc relaxed(
       ClusterPort cluster, Retry retry, MetadataDurability durability, Duration staleness) {
@@ -123,7 +126,7 @@ public final class Mrc {
         new Dependence.OnPartition());
   }
 
-  /** The same client with that volume, whose durability is what the directory says. */
+  /** Returns a view of this client that uses the volume's durability from the DIR. */
   public Mrc of(VolumeId volume) {
     Supplier<MetadataDurability> ofVolume =
         () ->
@@ -135,7 +138,9 @@ public final class Mrc {
     return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed, holder, dependence);
   }
 
-  /** The same, whose questions and answers a holder hears of while it takes delegations. */
+  /**
+   * Returns a view that reports its requests and replies to a holder, while that uses delegations.
+   */
   public Mrc heldBy(Holder who) {
     Optional<Holder> taking = Optional.of(who);
     return new Mrc(
@@ -149,7 +154,7 @@ public final class Mrc {
         dependence);
   }
 
-  /** The same, whose changes are answered only when the MRC has synced them. */
+  /** Returns a view whose changes are acknowledged only when the MRC has synced them. */
   public Mrc syncing() {
     return new Mrc(
         cluster,
@@ -166,21 +171,26 @@ public final class Mrc {
     return new Mrc(cluster, retry, durability, changes, serving, relaxed, holder, other);
   }
 
-  /** The same for what depends on one {@linkplain io.troupe.actors.delegation.Subjects subject}. */
+  /**
+   * Returns a view for requests that depend on only one {@linkplain
+   * io.troupe.actors.delegation.Subjects cache key}.
+   */
   public Mrc about(long subject) {
     return with(new Dependence.OnSubject(subject));
   }
 
-  /** The same for what may concern other partitions than the one that is asked. */
+  /** Returns a view for requests that may involve partitions other than their target. */
   public Mrc across() {
     return with(new Dependence.OnVolume());
   }
 
-  /** Asks when MRCs have what is deferred, as far as that matters; EIO where they do not get it. */
+  /**
+   * Sends a request after flushing the queued changes that it depends on. EIO if the flush fails.
+   */
   public <T> CompletionStage<Result<T>> behindDeferred(
       PartitionId partition, Supplier<CompletionStage<Result<T>>> ask) {
     Optional<Holder> by = holder.get();
-    // A removal that is deferred in another partition may free the quota that this request needs.
+    // A removal that is queued for another partition may free the quota that this request needs.
     Dependence on =
         dependence instanceof Dependence.OnPartition && hasQuotas(partition)
             ? new Dependence.OnVolume()
@@ -201,12 +211,12 @@ public final class Mrc {
     return cluster.has(partition.volume(), VolumeFeature.QUOTAS);
   }
 
-  /** Which begin of a Volume serves. Asks once, as who wants to know it will again. */
+  /** Returns the serving incarnation of a Volume. Makes one attempt, because callers retry. */
   public CompletionStage<Result<Incarnation>> incarnation(PartitionId partition) {
     return serving.ask(partition).thenApply(r -> r.map(ServingVolumes.Answer::told));
   }
 
-  /** Reads of the namespace, as new as the client wants them. */
+  /** Reads from the namespace at the client's consistency level. */
   public <T> CompletionStage<Result<T>> read(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand.Read> command) {
     return relaxed.isPresent()
@@ -215,9 +225,10 @@ public final class Mrc {
   }
 
   /**
-   * The same where the answer tells of what else it is about.
+   * Runs a read whose dependencies are known only from its reply.
    *
-   * @param shown these subjects: with a deferred change of one it is asked once more, behind that
+   * @param shown extracts the reply's cache keys; if one has a queued change, the read is repeated
+   *     after a flush
    */
   public <T> CompletionStage<Result<T>> read(
       PartitionId partition,
@@ -254,25 +265,25 @@ public final class Mrc {
     return holder.get().map(Holder::changes).orElse(0L);
   }
 
-  /** Whether reads may show how it was a while ago. */
+  /** Whether reads may be stale. */
   public boolean isRelaxed() {
     return relaxed.isPresent();
   }
 
-  /** Whether it suffices now that the disk has soon what nobody asked to be synced. */
+  /** Whether the current durability lets changes reach the disk in the background. */
   public boolean syncsLater() {
     return durability.get() == MetadataDurability.INTERVAL;
   }
 
   /**
-   * All that a partition has acknowledged is on the disk then. It is asked whatever the durability
-   * is said to be: that may just have changed.
+   * Makes all acknowledged changes of a partition durable. The request is always sent, because the
+   * durability setting may just have changed.
    */
   public CompletionStage<Result<Done>> sync(PartitionId partition) {
     return ask(partition, VolumeCommand.Sync::new);
   }
 
-  /** For what does no harm when it is carried out twice. */
+  /** Sends an idempotent request, with retries. */
   public <T> CompletionStage<Result<T>> ask(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
     return behindDeferred(
@@ -311,7 +322,7 @@ public final class Mrc {
         });
   }
 
-  /** The same, as soon as that is so. */
+  /** Sends an idempotent request as soon as the condition holds. */
   public <T> CompletionStage<Result<T>> askWhen(
       BooleanSupplier mayBegin,
       PartitionId partition,
@@ -338,13 +349,13 @@ public final class Mrc {
         });
   }
 
-  /** For what is to be carried out once, however often it is asked for. */
+  /** Sends a change that takes effect once, however often it is retried. */
   public <T> CompletionStage<Result<T>> once(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
     return once(partition, Memo.NONE, command);
   }
 
-  /** The same, also where another process asks for it again. */
+  /** Sends a change that takes effect once, even if another process retries it. */
   public <T> CompletionStage<Result<T>> once(
       PartitionId partition,
       Memo memo,
@@ -368,19 +379,19 @@ public final class Mrc {
     return noted(partition, answer)
         .whenComplete(
             (result, failure) -> {
-              if (!opens.get()) { // which changes nothing that a read shows
+              if (!opens.get()) { // an open changes nothing that a read shows
                 answered(partition, result);
               }
             });
   }
 
-  /** The same of a file. */
+  /** Sends a change to a File. It takes effect once, however often it is retried. */
   public <T> CompletionStage<Result<T>> once(
       FileId file, BiFunction<Attempt, ActorRef<Result<T>>, FileCommand> command) {
     return once(file, Memo.NONE, command);
   }
 
-  /** The same, also where another process asks for it again. */
+  /** Sends a change to a File. It takes effect once, even if another process retries it. */
   public <T> CompletionStage<Result<T>> once(
       FileId file, Memo memo, BiFunction<Attempt, ActorRef<Result<T>>, FileCommand> command) {
     Optional<HeldChange> held = holder.get().map(h -> new HeldChange(h, file.partition()));
@@ -401,8 +412,8 @@ public final class Mrc {
   }
 
   /**
-   * Reads show from now on what a master has said. One that nobody has answered leaves them as they
-   * are: where no master is left, they would wait for one.
+   * Makes later relaxed reads reflect a change that a master has answered. Unanswered changes are
+   * ignored, because reads would otherwise block while there is no master.
    */
   private void answered(PartitionId partition, @Nullable Result<?> result) {
     boolean byMaster =
@@ -422,8 +433,8 @@ public final class Mrc {
   }
 
   /**
-   * Names a change, and asks for it until it is answered. Whose answer did not come, or was no
-   * answer, may not serve any more, or its clock be another one than it was: that is asked first.
+   * Assigns an operation id to a change, and retries until it is answered. Each retry first queries
+   * the incarnation, because the master or its clock may have changed.
    */
   private <T> CompletionStage<Result<T>> named(
       PartitionId partition,
@@ -489,24 +500,24 @@ public final class Mrc {
             });
   }
 
-  /** A standstill of this process postpones a change's deadline as much as its timeout. */
+  /** A suspension of this process postpones a change's deadline as much as its timeout. */
   private long deadlineNanos(long begunAwake) {
     long now = retry.timer().nanos();
     long waited = retry.isHard() ? 0 : retry.timer().awakeNanos() - begunAwake;
     return now - waited + beginsWithin().toNanos();
   }
 
-  /** For what is asked of an MRC by another way. */
+  /** Applies the retry policy to an MRC request that the caller sends itself. */
   public <T> CompletionStage<Result<T>> whileUnanswered(Supplier<CompletionStage<Result<T>>> ask) {
     return retry.whileUnanswered(ask);
   }
 
-  /** Whether it matters to the cluster who asks. */
+  /** Whether requests must identify the user, for authorization or auditing. */
   public boolean isWatched(VolumeId volume) {
     return cluster.isLimited() || cluster.has(volume, VolumeFeature.AUDIT);
   }
 
-  /** A gate puts the name of the key in the place of this machine's. */
+  /** Returns a requester with this host's name, which a gate replaces with the key's name. */
   public static Requester requester(OptionalInt uid) {
     return new Requester(MACHINE, uid);
   }
@@ -520,15 +531,15 @@ public final class Mrc {
   }
 
   /**
-   * What an MRC begins has to be on its disk before this client gives up, by the clock of another
-   * MRC, too, if one takes over.
+   * Returns the time within which an MRC must start a change. It must be on disk before this client
+   * times out, also by the clock of an MRC that takes over.
    */
   private Duration beginsWithin() {
     Duration quarter = retry.limit().dividedBy(4);
     return retry.limit().minus(quarter.compareTo(COMMIT) < 0 ? quarter : COMMIT);
   }
 
-  /** Of a file. */
+  /** Sends an idempotent request to a File, with retries. */
   public <T> CompletionStage<Result<T>> ask(
       FileId file, Function<ActorRef<Result<T>>, FileCommand> command) {
     return about(file.inode())
@@ -537,11 +548,12 @@ public final class Mrc {
   }
 
   /**
-   * The same for what OSDs have to do first. Whose fault it is that there is no answer a File does
-   * not say: the Volume beside it, which waits for no OSD, is asked whether the MRC is there.
+   * Sends an idempotent request for which a File has to wait for OSDs. A timeout does not show
+   * which side is slow, so the Volume, which waits for no OSD, is probed to see whether the MRC is
+   * alive.
    *
-   * @param isThere whether the OSDs were heard of just now: slow disks are waited for
-   * @param longest in all
+   * @param isThere whether the OSDs have responded recently, in which case slow disks get more time
+   * @param longest the total timeout
    */
   public <T> CompletionStage<Result<T>> ask(
       FileId file,

@@ -7,13 +7,13 @@ import java.time.Instant;
 import java.time.ZoneId;
 
 /**
- * The time as the MRCs of a volume have it, as far as this client knows. What is made or cut has
- * the time of the MRC; what this client writes or touches is to be older or newer than that as it
- * happened, though the clocks of two machines may differ by more than lies between.
+ * The client's estimate of the MRCs' clock. Creates and truncates get their timestamps from the
+ * MRC, and writes and touches from the client. They must be ordered correctly even if the clock
+ * skew exceeds the time between them.
  *
- * <p>A change by the MRC carries its time, and was made between question and answer. The clock
- * stays as it is while that fits; else it goes as far back as may be: what the MRC makes next is
- * newer than what was written before.
+ * <p>The timestamp in a reply was taken between request and reply, which bounds the offset. An
+ * offset within the bounds is kept. Otherwise it becomes the lower bound, so that the MRC's next
+ * change is newer than earlier writes.
  */
 public final class MrcClock extends Clock {
   private final Clock own;
@@ -24,10 +24,10 @@ public final class MrcClock extends Clock {
   }
 
   /**
-   * An answer came just now.
+   * Adjusts the offset for a reply that has just arrived.
    *
-   * @param asked when this client asked, by its own clock
-   * @param made when the MRC did it, or what its clock showed then
+   * @param asked when the request was sent, by the local clock
+   * @param made the MRC's time when it handled the request
    */
   public void answered(Instant asked, FileTime made) {
     Instant at = Instant.ofEpochSecond(made.seconds(), made.nanos());

@@ -48,7 +48,7 @@ public final class NodeLinks {
   /** How long a request waits for the connection to one member before it tries the others. */
   private static final Duration HEAD_START = Duration.ofMillis(200);
 
-  /** The answers of a node that is not the leader, or not yet, or does not reach the leader. */
+  /** The errors of a node that is not the master, or not yet, or cannot reach the master. */
   private static final Set<Errno> NOT_SERVED =
       EnumSet.of(Errno.EAGAIN, Errno.EREMCHG, Errno.ETIMEDOUT);
 
@@ -91,7 +91,7 @@ public final class NodeLinks {
     }
   }
 
-  /** Sets the receiver of what nodes tell this client's sessions. It must not block. */
+  /** Sets the listener for events that nodes send to this client's sessions. It must not block. */
   public void listen(Consumer<SessionNews> receiver) {
     listener = receiver;
   }
@@ -109,7 +109,7 @@ public final class NodeLinks {
     return leaders;
   }
 
-  /** Asks the node at {@code host:port} who it is, on a connection of its own. */
+  /** Fetches the identity of the node at {@code host:port}, on a separate connection. */
   public CompletableFuture<Introduction> probe(String address) {
     return dialer
         .dial(address)
@@ -271,7 +271,7 @@ public final class NodeLinks {
           });
     }
 
-    /** Updates the leader cache, and returns whether the request was served. */
+    /** Updates the master cache, and returns whether the request was served. */
     private boolean learn(NodeId node, @Nullable DirectAnswer answer) {
       // Any member forwards a request for a set, but only the master serves a partition.
       boolean isForwarded = group instanceof OsdId;
@@ -349,10 +349,10 @@ public final class NodeLinks {
   }
 
   /**
-   * Tells the nodes which sessions live and which have ended; to be called every second.
+   * Reports the live and ended sessions to the nodes. Must be called every second.
    *
-   * @param givenUp receives the sessions that a node has given up
-   * @return done when all nodes have answered, or failed to
+   * @param givenUp receives the sessions that a node has expired
+   * @return completes when every node has replied or failed
    */
   public CompletableFuture<Void> stay(
       List<String> sessions, List<String> ended, Consumer<List<String>> givenUp) {

@@ -26,7 +26,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** The port of a client outside the cluster. The view is as new as the last {@link #refresh}. */
+/**
+ * Sends the requests of a client outside the cluster. Its view is as of the last {@link #refresh}.
+ */
 public final class OutsidePort implements ClusterPort {
   private static final Object DIR = "DIR";
 
@@ -40,9 +42,9 @@ public final class OutsidePort implements ClusterPort {
   private final Refusals refusals = new Refusals(System::nanoTime);
 
   /**
-   * Takes over the links.
+   * Takes ownership of the links.
    *
-   * @param view the one that the links use
+   * @param view the view that the links use
    */
   public OutsidePort(
       NodeLinks links,
@@ -59,7 +61,7 @@ public final class OutsidePort implements ClusterPort {
     this.slowTimeout = slowTimeout;
   }
 
-  /** Whoever asks from now on is told that the client is closed. */
+  /** Closes the links. Later requests fail with EBADF. */
   public void close() {
     closed = true;
     links.close();

@@ -8,11 +8,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Which members of sets have said lately that they do not serve them. When all have, nobody is
- * there to be waited for, though their nodes are. Thread-safe.
+ * Tracks which members have recently refused to serve their replica set. If all have, the set is
+ * unavailable although its nodes are up. Thread-safe.
  */
 final class Refusals {
-  /** Who waits for a set asks all of its members within that time, even if one is silent. */
+  /** A retrying caller tries all members within this time, even if one does not respond. */
   private static final long COUNTS_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private final LongSupplier clock;
@@ -26,7 +26,7 @@ final class Refusals {
     refusedAt.computeIfAbsent(set, s -> new ConcurrentHashMap<>()).put(member, clock.getAsLong());
   }
 
-  /** That member has taken a request in, whatever came of it. */
+  /** Records that the member has accepted a request, whatever its result. */
   void takenIn(OsdId set, NodeId member) {
     Map<NodeId, Long> known = refusedAt.get(set);
     if (known != null) {
@@ -34,7 +34,7 @@ final class Refusals {
     }
   }
 
-  /** Somebody serves it, who may have refused before. */
+  /** Clears all refusals of a set that has served a request. */
   void served(OsdId set) {
     refusedAt.remove(set);
   }

@@ -25,15 +25,19 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Reads of the namespace that any node answers which keeps the partition, for who prefers something
- * a little old to waiting. Nodes whose records are no older than the bound come first; where none
- * can tell, since no master is to be found, any will do.
+ * Serves relaxed namespace reads from any member of a partition, for clients that prefer stale data
+ * to waiting. Members within the staleness bound come first. If none can confirm that because there
+ * is no master, any member will do.
  *
- * <p>The client's own changes are always there: it asks the master until its last one is older than
- * the bound, and at any time only nodes that have looked at the master since. Thread-safe.
+ * <p>The client always reads its own changes. It tries the master first until its last change is
+ * older than the bound, and never reads from a member that has not caught up since that change.
+ * Thread-safe.
  */
 final class RelaxedReads {
-  /** So long after a change the nodes are made to look at the master, lest that be gone later. */
+  /**
+   * The delay after a change until the members are made to catch up, in case the master fails
+   * later.
+   */
   private static final Duration LOOK = Duration.ofMillis(500);
 
   private final ClusterPort cluster;
@@ -42,25 +46,25 @@ final class RelaxedReads {
 
   private final int home;
 
-  /** Who answered where another did not, and is asked first for a while. */
+  /** The member that replied in place of another, and is tried first for a while. */
   private final Map<PartitionId, Instead> instead = new ConcurrentHashMap<>();
 
   private record Instead(NodeId node, long until) {}
 
   /**
-   * When the last of the client's own changes was answered: one that it asked one partition for may
-   * have been made in others, too.
+   * When the client's last change was answered. Kept per volume, because a change can affect
+   * several partitions.
    */
   private final Map<VolumeId, Long> changedAt = new ConcurrentHashMap<>();
 
   private final Set<VolumeId> toLook = ConcurrentHashMap.newKeySet();
 
   /**
-   * Of one client.
+   * Creates the reader for one client.
    *
-   * @param staleness reads may be that old as long as a node is reached that hears of a master
-   * @param home which of the nodes is asked first, from 0 on and modulo their number: clients that
-   *     draw it at random spread over them
+   * @param staleness the bound, which holds while a reachable member is in contact with a master
+   * @param home the index of the member to try first, modulo their number; random values spread the
+   *     load
    */
   RelaxedReads(ClusterPort cluster, Retry retry, Duration staleness, int home) {
     this.cluster = cluster;
@@ -69,15 +73,15 @@ final class RelaxedReads {
     this.home = home;
   }
 
-  /** The client was answered a change. */
+  /** Records that a change of this client has been answered. */
   void changed(VolumeId volume) {
     changedAt.put(volume, now());
     lookLater(volume);
   }
 
   /**
-   * The last look comes so long after the last change, too: by as much a question may be late and
-   * still find that the node has looked since.
+   * Schedules catch-ups until one runs a full delay after the last change. A read that arrives that
+   * much late then still finds the member fresh enough.
    */
   private void lookLater(VolumeId volume) {
     if (toLook.add(volume)) {
@@ -132,21 +136,21 @@ final class RelaxedReads {
     } else {
       members.forEach(m -> tries.add(() -> askMember(m, partition, staleness, read)));
     }
-    // Those before may have taken their time.
+    // Recompute the age, because the earlier attempts may have been slow.
     members.forEach(
         m -> tries.add(() -> askMember(m, partition, ownAge(partition.volume()), read)));
-    // What a transaction holds only the master can tell.
+    // Only the master can serve entries that a transaction has locked.
     tries.add(() -> cluster.askVolume(partition, read::apply));
     return firstAnswer(tries.iterator());
   }
 
-  /** What is not older has all changes of this client. */
+  /** Returns the greatest staleness at which a replica still has all changes of this client. */
   private Duration ownAge(VolumeId volume) {
     Long at = changedAt.get(volume);
     return at == null ? VolumeCommand.Relaxed.ANY_AGE : Duration.ofNanos(now() - at);
   }
 
-  /** In the order in which they are asked. */
+  /** Returns the members in the order in which they are tried. */
   private List<NodeId> members(PartitionId partition) {
     List<NodeId> members =
         new ArrayList<>(
@@ -176,7 +180,8 @@ final class RelaxedReads {
         result -> {
           if (!isUnanswered(result)) {
             long now = now();
-            // Half of the bound later the others have heard from the master, and are new enough.
+            // After half the bound, the other members have heard from the master and are fresh
+            // enough.
             instead.compute(
                 partition,
                 (p, old) ->

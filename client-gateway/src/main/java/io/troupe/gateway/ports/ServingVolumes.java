@@ -13,23 +13,23 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which begin of each Volume this client deals with, and how far the clock of its MRC is: a change
- * says whom it is for, and until when. Thread-safe.
+ * Caches the serving incarnation of each Volume and the offset of its MRC's clock, because each
+ * change carries its target incarnation and a deadline. Thread-safe.
  */
 final class ServingVolumes {
-  /** Then two clocks may have drifted apart by more than the reserve that there is. */
+  /** After this time, clock drift may exceed the safety margin. */
   private static final Duration OLD = Duration.ofMinutes(5);
 
   private final ClusterPort cluster;
   private final Timer timer;
   private final Map<PartitionId, Serving> known = new ConcurrentHashMap<>();
 
-  /** One that has answered. */
+  /** An incarnation that has replied. */
   static final class Serving {
     private final Incarnation incarnation;
     private final ClockBound clock = new ClockBound();
 
-    /** By how much the clock is ahead of this client's timer, for all threads. */
+    /** How far the MRC's clock is ahead of this client's timer, published for all threads. */
     private volatile long aheadNanos;
 
     private volatile long answeredNanos;
@@ -43,8 +43,8 @@ final class ServingVolumes {
     }
 
     /**
-     * What the MRC's clock shows, at the latest, when the client's timer shows that: microseconds
-     * since 1970, or 0 where it does not tell.
+     * Converts a time of the client's timer to a value that the MRC's clock has reached by then, in
+     * microseconds since 1970. Returns 0 if the MRC does not report its time.
      */
     long micros(long nanos) {
       return incarnation.toldMicros() == 0 ? 0 : (nanos + aheadNanos) / 1_000;
@@ -62,20 +62,20 @@ final class ServingVolumes {
     this.timer = timer;
   }
 
-  /** The last that has answered, if any has lately. */
+  /** Returns the incarnation that replied last, unless that was too long ago. */
   Optional<Serving> last(PartitionId partition) {
     return Optional.ofNullable(known.get(partition))
         .filter(s -> timer.nanos() - s.answeredNanos < OLD.toNanos());
   }
 
   /**
-   * What one has said.
+   * The reply to an incarnation query.
    *
-   * @param by another may have begun since, and be the {@linkplain #last last} one
+   * @param by the incarnation that replied; a newer one may already be the {@linkplain #last last}
    */
   record Answer(Incarnation told, Serving by) {}
 
-  /** Asks once. */
+  /** Queries the incarnation, without retries. */
   CompletionStage<Result<Answer>> ask(PartitionId partition) {
     long asked = timer.nanos();
     CompletionStage<Result<Incarnation>> answer =

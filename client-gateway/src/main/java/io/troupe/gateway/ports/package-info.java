@@ -1,5 +1,6 @@
 /**
- * What the gateway needs of the cluster, and the two ways to get it: as a node, or from outside.
+ * The client's interface to the cluster, with one implementation for clients inside a node and one
+ * for remote clients.
  */
 @NullMarked
 package io.troupe.gateway.ports;

@@ -5,9 +5,8 @@ import io.troupe.actors.serialization.KryoSerializable;
 import java.util.Optional;
 
 /**
- * The answer to a request that came by a client's own connection.
+ * The reply to a request that arrived over a client link.
  *
- * @param by the node that serves what was asked for, if that is known: the next request had better
- *     go there
+ * @param by a routing hint for the next request: the node that serves the target, if known
  */
 public record DirectAnswer(Object answer, Optional<NodeId> by) implements KryoSerializable {}

@@ -26,39 +26,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests that come by clients' own connections: the gateway actor passes them on, and the answer
- * goes back the way the request came.
+ * Dispatches the requests that arrive over client links, and sends each reply back over the same
+ * link.
  */
 public final class DirectRequests implements RequestServer.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(DirectRequests.class);
 
   private static final String ARTERY = "pekko.remote.artery.";
 
-  /** For which a guest's request is remembered. */
+  /** The longest time for which a client's request stays pending. */
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(10);
 
-  /** Who stands between guests and the cluster. */
+  /** Creates the handlers that mediate between client connections and the cluster. */
   public interface Guests {
     /**
-     * For one connection.
+     * Creates the handler for a connection of an untrusted client.
      *
-     * @param tell sends what the guest has not asked for
+     * @param tell sends unsolicited session events to the client
      */
     Visit of(Bearer guest, Consumer<SessionNews> tell);
 
-    /** For one connection of a client whose key has no grant, or that needs no key. */
+    /**
+     * Creates the handler for a connection of a client whose key has no grant, or that needs no
+     * key.
+     */
     Visit ofTrusted(ActorRef<RelayCommand> gateway, Consumer<SessionNews> tell);
   }
 
-  /** One connection of a client. */
+  /** Handles the requests of one client connection. */
   public interface Visit extends Others {
-    /** Has it carried out, or refuses it; the answer goes to the asker. */
+    /** Dispatches or refuses a request. The reply goes to the given actor. */
     void take(RelayCommand command, ActorRef<Object> asker);
 
-    /** What the guest gets to see of an answer. */
+    /** Returns the reply as the client may see it. */
     Object shown(RelayCommand command, Object answer);
 
-    /** Something has come that is no request. */
+    /** Called for a message that is not a valid request. */
     void unreadable();
   }
 
@@ -106,7 +109,7 @@ public final class DirectRequests implements RequestServer.Handler {
     }
   }
 
-  /** Of a message, whichever way it goes. */
+  /** Returns the maximum size of a request or reply. */
   public static int maxBytes(Config config) {
     return config.getBytes(ARTERY + "advanced.maximum-frame-size").intValue();
   }
@@ -128,7 +131,8 @@ public final class DirectRequests implements RequestServer.Handler {
               limit,
               system);
     } catch (SerializationException e) {
-      LOG.warn("event=request-refused reason=\"{}\"", e.getMessage()); // of a newer client, perhaps
+      // perhaps from a newer client
+      LOG.warn("event=request-refused reason=\"{}\"", e.getMessage());
       return;
     }
     var unused = answered.thenAccept(a -> answer(a, asked.getPlain(), answer));

@@ -5,11 +5,11 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * The gateway actor, at a name that clients know. It holds nothing: each message is passed on as it
- * is.
+ * The stateless actor, at a well-known path, that forwards client requests unchanged to their
+ * entities.
  */
 public final class GatewayActor {
-  /** Below {@code /system}. */
+  /** The actor's name under {@code /system}. */
   public static final String NAME = "gateway";
 
   private GatewayActor() {}
@@ -23,7 +23,7 @@ public final class GatewayActor {
             case RelayCommand.ToFile c -> entities.tell(c.file(), c.command());
             case RelayCommand.ToReplica c -> entities.tell(c.osd(), c.file(), c.command());
             case RelayCommand.ToDirectory c -> entities.tell(c.command());
-            case RelayCommand.ToGate c -> {} // no guest comes this way
+            case RelayCommand.ToGate c -> {} // untrusted clients never reach this actor
           }
           return Behaviors.same();
         });

@@ -17,7 +17,8 @@ import java.util.OptionalInt;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * What the gateway actor passes on; answers go straight to the {@code replyTo} of what is inside.
+ * The envelope of a client request. The reply goes directly to the {@code replyTo} of the inner
+ * command.
  */
 public sealed interface RelayCommand extends KryoSerializable {
   /** To a Volume entity. */
@@ -36,23 +37,24 @@ public sealed interface RelayCommand extends KryoSerializable {
   /** To the DIR. */
   record ToDirectory(DirectoryCommand command) implements RelayCommand {}
 
-  /** What a guest asks the gate itself. */
+  /** A request that the node's gate handles itself. */
   sealed interface ToGate extends RelayCommand {}
 
   /**
-   * Asks whether a file or directory may be opened so, and for the capability where it has content.
+   * Requests permission to open a file or directory, and for a file a capability for its data.
    *
-   * @param uid as the guest numbers its users; empty for any of them
-   * @param rights of {@link Rights}
+   * @param uid the client-side user id; empty for any of the key's users
+   * @param rights a mask of {@link Rights}
    */
   record Use(FileId file, OptionalInt uid, int rights, ActorRef<Result<byte[]>> replyTo)
       implements ToGate {}
 
   /**
-   * Each second: which sessions the guest has, by their names, and which it has ended. Answered
-   * with those of the former that this node has given up.
+   * The session heartbeat, sent every second with the names of the client's live and ended
+   * sessions. The reply lists the live ones that this node has expired.
    *
-   * @param areDurable the sessions outlive their stand-ins, so the node replaces those instead
+   * @param areDurable whether the sessions outlive their proxies, which the node then recreates
+   *     instead
    */
   record Stay(
       List<String> sessions,

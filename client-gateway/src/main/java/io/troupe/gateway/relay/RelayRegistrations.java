@@ -2,7 +2,7 @@ package io.troupe.gateway.relay;
 
 import io.troupe.actors.serialization.KryoRegistrations;
 
-/** Kryo numbers 480–529. */
+/** Registers the relay messages under the Kryo ids 480–529. */
 public final class RelayRegistrations implements KryoRegistrations {
   @Override
   public void register(Registrar registrar) {

@@ -3,5 +3,5 @@ package io.troupe.gateway.relay;
 import io.troupe.actors.serialization.KryoSerializable;
 import io.troupe.actors.session.SessionEvent;
 
-/** What a node tells a guest's session, by its name. */
+/** An event that a node sends to the named session of a remote client. */
 public record SessionNews(String session, SessionEvent event) implements KryoSerializable {}

@@ -1,4 +1,4 @@
-/** The gateway actor: lets clients that are no members of the cluster reach its entities. */
+/** The gateway actor, which relays the requests of clients outside the cluster to its entities. */
 @NullMarked
 package io.troupe.gateway.relay;
 

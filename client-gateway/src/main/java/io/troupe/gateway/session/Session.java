@@ -6,14 +6,14 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** One life of one client, which hears what the cluster tells it unasked. */
+/** The actor of one client session, which receives the cluster's notifications. */
 public final class Session {
   private Session() {}
 
   /**
-   * The session.
+   * Creates the behaviour.
    *
-   * @param client does not block
+   * @param client handles each event; must not block
    */
   public static Behavior<SessionEvent> create(Consumer<SessionEvent> client) {
     return Behaviors.supervise(
@@ -22,6 +22,6 @@ public final class Session {
                   client.accept(event);
                   return Behaviors.same();
                 }))
-        .onFailure(SupervisorStrategy.resume()); // all that is open would go with it
+        .onFailure(SupervisorStrategy.resume()); // all opens would end with the actor
   }
 }

@@ -39,7 +39,10 @@ public final class SessionLeases {
   /** Matches no epoch of a partition, since those are odd, and 0 means "no session". */
   private static final long NO_EPOCH = -2;
 
-  /** Renewals after the last close, so that an MRC that loses that close is told again. */
+  /**
+   * The number of renewals after the last close, so that the client reports its state again to an
+   * MRC that has lost that close.
+   */
   private static final int IDLE_RENEWALS = 30;
 
   /** The client's opens and locks. Never called under a monitor of this class. */
@@ -142,7 +145,10 @@ public final class SessionLeases {
     return id;
   }
 
-  /** Derived, so that a successor finds a session that became durable after it was last noted. */
+  /**
+   * Derives the UUID from the name, so that a successor finds a session that became durable after
+   * its name was last saved.
+   */
   private static String uuidOf(String name) {
     return isUuid(name)
         ? name
@@ -179,7 +185,7 @@ public final class SessionLeases {
     of(partition.number()).isAdopting = true;
   }
 
-  /** Stops renewing, and returns the partitions to tell. A failed takeover ends nothing. */
+  /** Stops renewing, and returns the partitions to notify. A failed takeover ends nothing. */
   public List<PartitionId> end() {
     hasEnded = true;
     return isDurable && !isResuming
@@ -196,7 +202,7 @@ public final class SessionLeases {
         : partitions.computeIfAbsent(number, n -> new Partition(new PartitionId(volume, n)));
   }
 
-  /** For requests about locks. */
+  /** Returns the session epoch that lock requests carry. */
   public long epoch(PartitionId partition) {
     return isDurable() ? of(partition.number()).epoch : 0;
   }

@@ -5,19 +5,20 @@ import java.util.OptionalInt;
 import java.util.function.Supplier;
 
 /**
- * Where one request notes by which name it asks, before it does: if it comes again, to another
- * process, it asks by the same one, and is not carried out twice.
+ * Saves the id of a request's operation before that is sent. If the request is resent to another
+ * process after a takeover, that process uses the same id, so that the operation is executed only
+ * once.
  */
 public interface Memo {
-  /** Of a request that nobody repeats. */
+  /** The record of a request that is never resent. */
   Memo NONE = new Memo() {};
 
-  /** Is bound while a file system is called for a request that has one. */
+  /** Bound while the file system is called for a request that has a record. */
   ScopedValue<Memo> OF_CALL = ScopedValue.newInstance();
 
-  /** Four numbers, whose meaning is that of who has noted them. */
+  /** Four numbers, whose meaning is defined by the code that saves them. */
   record Note(long a, long b, long c, long d) {
-    /** Of a change that has that number in the backlog of a holder. */
+    /** Identifies a change by its number in a holder's backlog. */
     public static Note deferred(long holder, long inode, long number) {
       return new Note(holder, inode, -1, number);
     }
@@ -27,39 +28,42 @@ public interface Memo {
     }
   }
 
-  /** To be asked before the call returns. */
+  /**
+   * Returns the current call's record. It must be read on the calling thread, before the call
+   * returns.
+   */
   static Memo ofCall() {
     return OF_CALL.orElse(NONE);
   }
 
-  /** Makes a call with this one. */
+  /** Makes a call with this record as the current one. */
   default <T> T during(Supplier<T> call) {
     return ScopedValue.where(OF_CALL, this).call(call::get);
   }
 
-  /** The user who makes the request, where that is known. */
+  /** Returns the requesting user, if known. */
   default OptionalInt uid() {
     return OptionalInt.empty();
   }
 
-  /** The same, of that user. */
+  /** Returns a view of this record with that requesting user. */
   default Memo by(int uid) {
     return new UsersMemo(this, uid);
   }
 
-  /** One of the same user that notes nothing. */
+  /** Returns a record with the same user that saves nothing. */
   default Memo blank() {
     return uid().isPresent() ? NONE.by(uid().getAsInt()) : NONE;
   }
 
-  /** What an earlier process has noted for the same request. */
+  /** Returns the id that an earlier process saved for the same request. */
   default Optional<Note> before() {
     return Optional.empty();
   }
 
   default void note(Note note) {}
 
-  /** Runs it when the request cannot come again. */
+  /** Runs the action once the request can no longer be resent. */
   default void afterwards(Runnable action) {
     action.run();
   }

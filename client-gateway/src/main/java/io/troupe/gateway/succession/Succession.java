@@ -11,17 +11,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** A client whose process may be followed by another one, or follows one. Thread-safe. */
+/**
+ * Lets a client's process take over from a dead one, or prepare for its own takeover. Thread-safe.
+ */
 public interface Succession {
   /**
-   * How MRCs know a client.
+   * The identity of a client at the MRCs.
    *
-   * @param holder of its delegations
-   * @param session the name of that, at most 64 ASCII letters
+   * @param holder the id under which it holds delegations
+   * @param session the name of its session, at most 64 ASCII characters
    */
   record Identity(long holder, String session) {}
 
-  /** How far a client has written to a file, and when. */
+  /** A file's size and modification time after a client's writes. */
   record Written(int truncateEpoch, long sizeBytes, FileTime mtime) {
     /** Limits the size and the time to those of {@code current}, within one truncate epoch. */
     public Written atMost(Written current) {
@@ -44,23 +46,22 @@ public interface Succession {
     void rolledBack(long inode, Supplier<Written> current);
   }
 
-  /** A handle of the process before. */
+  /** A handle of the previous process. */
   record Inherited(long handle, long inode, Optional<Written> written) {}
 
   /** The session keeps its name across takeovers, once all nodes have durable sessions. */
   Identity identity();
 
   /**
-   * Hands over what mounts have deferred whose processes are no more. For a new mount, before
-   * anything else, by a thread that may wait.
+   * Replays the buffered changes of dead mount processes. A new mount calls this first. Blocks.
    *
-   * @throws io.troupe.actors.errors.FsException where no MRC takes it
+   * @throws io.troupe.actors.errors.FsException if no MRC accepts the changes
    */
   void begin();
 
   /**
-   * What the next process has to know after a write through a handle. This includes a size that the
-   * MRC has confirmed, because the MRC can lose it until an fsync.
+   * Returns the state to save for the next process after a write through a handle. This includes a
+   * size that the MRC has confirmed, because the MRC can lose it until an fsync.
    */
   Optional<Written> written(long handle);
 
@@ -84,11 +85,11 @@ public interface Succession {
   }
 
   /**
-   * Goes on for a client that is dead: its handles and locks are this one's, and then the MRCs wait
-   * for it no more. To be called before anything else, by a thread that may wait.
+   * Takes over the handles and locks of a dead client, after which the MRCs no longer wait for it.
+   * Must be called before any other operation. Blocks.
    *
-   * @param locks by inode
-   * @return handles whose files are gone, or could not be opened
+   * @param locks the locks by inode
+   * @return the handles whose files are gone, or could not be opened
    */
   List<Long> takeOver(Identity dead, List<Inherited> handles, Map<Long, List<Lock>> locks)
       throws InterruptedException;

@@ -3,7 +3,7 @@ package io.troupe.gateway.succession;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** See {@link Memo#by}. */
+/** Adds the requesting user to a {@link Memo}; see {@link Memo#by}. */
 record UsersMemo(Memo notes, int user) implements Memo {
   @Override
   public OptionalInt uid() {

@@ -1,7 +1,7 @@
 /**
- * What a process needs of its client so that another one can go on where it has died: see {@link
+ * The interfaces that let a new process take over from a dead one: see {@link
  * io.troupe.gateway.succession.Succession} for open files and locks, and {@link
- * io.troupe.gateway.succession.Memo} for requests that must not be carried out twice.
+ * io.troupe.gateway.succession.Memo} for requests that must not be executed twice.
  */
 @NullMarked
 package io.troupe.gateway.succession;

@@ -14,7 +14,7 @@ import io.troupe.gateway.ports.Mrc;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The notices of a volume's partitions. */
+/** Fetches the change feeds of a volume's partitions from the MRCs. */
 public record Feeds(VolumeId volume, ClusterPort cluster, Mrc mrc) implements Source {
   @Override
   public String name() {
@@ -40,7 +40,7 @@ public record Feeds(VolumeId volume, ClusterPort cluster, Mrc mrc) implements So
     PartitionId id = new PartitionId(volume, partition);
     CompletionStage<Result<Notices>> first =
         cluster.askVolume(id, r -> new VolumeCommand.Watch(from, waits, r));
-    // An attempt may be set to take less time than the Volume waits.
+    // The attempt timeout may be shorter than the Volume's long poll, so retry without waiting.
     return first.thenCompose(
         answer ->
             answer instanceof Result.Failed<Notices> f && f.errno() == Errno.EAGAIN

@@ -6,13 +6,13 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * One change below a directory that is watched.
+ * One change below a watched directory.
  *
- * @param path from that directory, which itself is the empty one; names that are not UTF-8 have
- *     replacement characters, unless the change comes from {@code TroupeWatch.nextExact}
- * @param from of what was {@link Kind#MOVED}
- * @param time by the clock of the MRC
- * @param cursor who watches from it hears of all that follows this change
+ * @param path relative to that directory, and empty for the directory itself; names that are not
+ *     UTF-8 have replacement characters, unless the change comes from {@code TroupeWatch.nextExact}
+ * @param from the old path, for {@link Kind#MOVED}
+ * @param time the time by the MRC's clock
+ * @param cursor resumes a watch just after this change
  */
 public record FileChange(
     Kind kind, String path, Optional<String> from, long inode, Instant time, String cursor) {
@@ -26,22 +26,22 @@ public record FileChange(
     return new String(NameText.encode(exact), StandardCharsets.UTF_8);
   }
 
-  /** What has happened. */
+  /** The type of a change. */
   public enum Kind {
     /**
-     * Made, linked or moved in, perhaps in the place of another; a directory with all that is in
-     * it.
+     * Created, linked or moved in, possibly replacing an entry. For a directory this includes its
+     * contents.
      */
     CREATED,
     /** Removed, or moved out. */
     DELETED,
-    /** Renamed. Between two partitions that is told as CREATED and DELETED. */
+    /** Renamed. A rename between two partitions is reported as CREATED and DELETED. */
     MOVED,
-    /** Written to or truncated; for several writes perhaps once. */
+    /** Written or truncated. Several writes may be reported as one change. */
     MODIFIED,
     /** Its mode, owner, times or extended attributes were set. */
     ATTRIBUTES,
-    /** Changes are not told, since they are too old: anything may be otherwise. */
+    /** Some changes were too old to be reported, so anything may have changed. */
     LOST
   }
 }

@@ -18,26 +18,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The notices that were fetched and not told, by partition. Its calls wait. Not thread-safe. */
+/**
+ * Buffers, by partition, the notices that were fetched but not yet delivered. Its calls block. Not
+ * thread-safe.
+ */
 final class NoticeQueue {
-  /** Beyond that the watch is too slow, and begins anew. */
+  /** A watch that falls further behind is restarted. */
   private static final int MOST = 1_000_000;
 
   private final Source source;
   private final String root;
   private final List<Deque<Notice>> queues = new ArrayList<>();
 
-  /** Numbers of the first of each queue. */
+  /** The sequence number of the first notice of each queue. */
   private final long[] told;
 
   private final Map<Long, Deque<Notice.Entry>> byDirectory = new HashMap<>();
   private boolean hasGap;
 
   /**
-   * Nothing is fetched yet.
+   * Creates an empty buffer.
    *
-   * @param cursor empty for what comes from now on
-   * @throws FsException EINVAL where it is none of this volume
+   * @param cursor the start position; empty for the current end of the feeds
+   * @throws FsException EINVAL if it is not a cursor of this volume
    */
   NoticeQueue(Source source, long root, Optional<String> cursor) {
     this.root = Long.toUnsignedString(root, Character.MAX_RADIX);
@@ -57,7 +60,7 @@ final class NoticeQueue {
           cursor + " is not a cursor of this volume; use one that a watch has reported, or none");
     }
     Arrays.setAll(told, p -> Long.parseLong(parts[p + 2], Character.MAX_RADIX));
-    hasGap = !parts[1].equals(root); // another directory has its path by now
+    hasGap = !parts[1].equals(root); // the path now names a different directory
   }
 
   String cursor() {
@@ -66,15 +69,15 @@ final class NoticeQueue {
         .collect(Collectors.joining("-", source.name() + "-" + root + "-", ""));
   }
 
-  /** How many each partition has. */
+  /** Returns the number of buffered notices of each partition. */
   int[] sizes() {
     return queues.stream().mapToInt(Deque::size).toArray();
   }
 
   /**
-   * Fetches all that has happened by now.
+   * Fetches all notices up to now.
    *
-   * @param waits a little, where the volume has one partition and that has nothing
+   * @param waits whether to long-poll briefly, if the volume has one partition and no new notices
    */
   void fetch(boolean waits) {
     List<CompletableFuture<Result<Notices>>> asked =
@@ -111,7 +114,7 @@ final class NoticeQueue {
     return !hasGap;
   }
 
-  /** Whether some are lost; it is of no use any more then. */
+  /** Whether notices were lost, which makes this buffer unusable. */
   boolean hasGap() {
     return hasGap;
   }
@@ -130,7 +133,10 @@ final class NoticeQueue {
     return notice;
   }
 
-  /** Where the names of a directory led that have changed since; 0 for nowhere. */
+  /**
+   * Maps each name of a directory that has changed since the cursor to its inode at the cursor, or
+   * to 0 if it did not exist.
+   */
   Map<Name, Long> before(long directory) {
     Map<Name, Long> before = new HashMap<>();
     byDirectory

@@ -5,9 +5,9 @@ import io.troupe.actors.notice.Notices;
 import io.troupe.actors.volume.DirectoryPage;
 import java.util.concurrent.CompletionStage;
 
-/** What a watch asks of a volume. */
+/** Provides the change notices and directory listings that a watch needs. */
 public interface Source {
-  /** Tells it from others, in cursors. */
+  /** Returns the name that identifies the volume in cursors. */
   String name();
 
   int partitions();
@@ -15,6 +15,6 @@ public interface Source {
   /** See {@link io.troupe.actors.volume.VolumeCommand.Watch}. */
   CompletionStage<Result<Notices>> notices(int partition, long from, boolean waits);
 
-  /** As it is now, whatever the client's consistency. */
+  /** Lists the current entries, regardless of the client's consistency level. */
   CompletionStage<Result<DirectoryPage>> list(long directory, long afterCookie);
 }

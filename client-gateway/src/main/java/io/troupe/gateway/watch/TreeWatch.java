@@ -24,15 +24,15 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Tells what is changed below a directory, wherever that is moved. It knows all names there as they
- * were at its cursor: by listings of now, and what has happened since taken back. Its calls wait,
- * and throw {@link FsException}. Not thread-safe.
+ * Reports the changes below a directory, even if that is moved. It reconstructs the tree at its
+ * cursor by listing it and undoing the later changes. Its calls block, and throw {@link
+ * FsException}. Not thread-safe.
  */
 public final class TreeWatch {
-  /** Where there are several partitions, and none had anything. */
+  /** The wait if there are several partitions and none has new notices. */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
-  /** More than those of MRCs are, for the sake of leases. */
+  /** Exceeds the clock skew between MRCs that leases tolerate. */
   private static final Duration CLOCKS_APART = Duration.ofMillis(500);
 
   private final Source source;
@@ -42,9 +42,9 @@ public final class TreeWatch {
   private boolean isGone;
 
   /**
-   * Begins to watch.
+   * Starts watching.
    *
-   * @param cursor of the last change that was heard of; empty for what comes from now on
+   * @param cursor that of the last processed change; empty to start now
    */
   public TreeWatch(Source source, long root, Optional<String> cursor) {
     this.source = source;
@@ -61,12 +61,12 @@ public final class TreeWatch {
     }
   }
 
-  /** Behind all that was told. */
+  /** Returns the position after all reported changes. */
   public String cursor() {
     return notices.cursor();
   }
 
-  /** The next changes, in order; none where nothing has happened for a moment. */
+  /** Returns the next changes in order, or an empty list if a brief wait yields none. */
   public List<FileChange> next() throws InterruptedException {
     if (isGone) {
       throw new FsException(Errno.ENOENT, "the directory that was watched is removed");
@@ -76,7 +76,7 @@ public final class TreeWatch {
     if (ripe.length > 1 && Arrays.stream(ripe).sum() == 0) {
       Thread.sleep(PAUSE);
     } else if (ripe.length > 1) {
-      notices.fetch(false); // what these came behind may be another partition's
+      notices.fetch(false); // these notices may depend on earlier ones of another partition
     }
     List<FileChange> changes = new ArrayList<>();
     while (!notices.hasGap() && Arrays.stream(ripe).anyMatch(n -> n > 0)) {
@@ -100,8 +100,8 @@ public final class TreeWatch {
   }
 
   /**
-   * That of the oldest notice, unless one that clocks may have put behind it makes known what it is
-   * about.
+   * Returns the partition with the oldest notice. If that refers to an unknown inode, a create
+   * within the clock skew goes first, since it may really be earlier.
    */
   private int nextPartition() {
     List<Integer> waiting =
@@ -142,7 +142,7 @@ public final class TreeWatch {
     };
   }
 
-  /** Returns how many notices that has taken. */
+  /** Turns a partition's next notice into changes, and returns the number of notices consumed. */
   private int tell(int partition, List<FileChange> changes) {
     String before = cursor();
     Notice notice = notices.take(partition);
@@ -170,7 +170,9 @@ public final class TreeWatch {
     return 1;
   }
 
-  /** Once for each of its names: who goes on behind one of them but the last hears all again. */
+  /**
+   * Reports a change for each hard link. Resuming after any but the last of them repeats them all.
+   */
   private void inode(
       FileChange.Kind kind, long inode, FileTime time, String before, List<FileChange> changes) {
     List<String> paths = tree.paths(inode);
@@ -187,9 +189,9 @@ public final class TreeWatch {
   }
 
   /**
-   * A name leads elsewhere.
+   * Applies the change of a directory entry.
    *
-   * @param left the name that the same inode has lost with that
+   * @param left the removal of the inode's old name, for a rename
    */
   private Optional<FileChange> entry(Notice.Entry e, Optional<Notice.Entry> left) {
     Optional<String> path =
@@ -220,7 +222,7 @@ public final class TreeWatch {
                     cursor()));
   }
 
-  /** Learns what was below an inode at the cursor, one level after the other. */
+  /** Loads the subtree of an inode as it was at the cursor, breadth first. */
   private void load(long top) {
     for (List<Long> level = List.of(top); !level.isEmpty(); ) {
       Map<Long, Map<Name, Long>> listed = new LinkedHashMap<>();
@@ -248,9 +250,10 @@ public final class TreeWatch {
   }
 
   /**
-   * Empty of what is no directory; what is gone may have been one.
+   * Lists a directory, or returns empty for another file type. A deleted inode counts as a
+   * directory, because it may have been one.
    *
-   * @param files gets those in it that are none
+   * @param files receives the entries that are not directories
    */
   private Optional<Map<Name, Long>> list(long directory, Set<Long> files) {
     Map<Name, Long> names = new HashMap<>();

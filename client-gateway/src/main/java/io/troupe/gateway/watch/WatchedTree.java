@@ -15,9 +15,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/** The names below a directory, as they were behind the last notice that was told. No I/O. */
+/** The names below a watched directory, as of the last delivered notice. No I/O. */
 final class WatchedTree {
-  /** Some 250 MB. */
+  /** About 250 MB of memory. */
   static final int MOST = 1_000_000;
 
   private record Place(long directory, Name name) {}
@@ -25,7 +25,7 @@ final class WatchedTree {
   private final long root;
   private final Map<Long, Map<Name, Long>> directories = new HashMap<>();
 
-  /** A directory has two while it moves. */
+  /** The names of each inode. A directory has two while it is being moved. */
   private final Map<Long, List<Place>> places = new HashMap<>();
 
   WatchedTree(long root) {
@@ -48,15 +48,15 @@ final class WatchedTree {
     return inode == root || places.containsKey(inode);
   }
 
-  /** It is empty until names are {@linkplain #set set}. */
+  /** Adds a directory, which is empty until names are {@linkplain #set set}. */
   void addDirectory(long inode) {
     directories.putIfAbsent(inode, new HashMap<>());
   }
 
   /**
-   * A name of a directory that it has leads there.
+   * Sets an entry of a known directory.
    *
-   * @param inode 0 for nowhere
+   * @param inode the entry's inode, or 0 to remove it
    */
   void set(long directory, Name name, long inode) {
     Map<Name, Long> names = Objects.requireNonNull(directories.get(directory));
@@ -70,7 +70,7 @@ final class WatchedTree {
     }
   }
 
-  /** With its last place goes all that is below it. */
+  /** Removes a link, and with the last link the inode's whole subtree. */
   private void leave(long inode, Place place) {
     Deque<Map.Entry<Long, Place>> leaving = new ArrayDeque<>(List.of(Map.entry(inode, place)));
     while (!leaving.isEmpty()) {
@@ -89,10 +89,10 @@ final class WatchedTree {
     }
   }
 
-  /** Of a name in a directory that it has. */
+  /** Returns the path of a name in a known directory. */
   String path(long directory, Name name) {
     Deque<String> parts = new ArrayDeque<>(List.of(NameText.decode(name.bytes())));
-    Set<Long> passed = new HashSet<>(); // moves between partitions may be told out of order
+    Set<Long> passed = new HashSet<>(); // moves between partitions may arrive out of order
     for (long at = directory; at != root && passed.add(at); ) {
       Place place = Objects.requireNonNull(places.get(at)).getLast();
       parts.push(NameText.decode(place.name().bytes()));
@@ -101,7 +101,7 @@ final class WatchedTree {
     return String.join("/", parts);
   }
 
-  /** All that an inode has. */
+  /** Returns all paths of an inode. */
   List<String> paths(long inode) {
     return inode == root
         ? List.of("")

@@ -1,7 +1,7 @@
 /**
- * Turns what partitions tell of inodes and entries into changes of paths below one directory.
- * {@link io.troupe.gateway.watch.WatchedTree} is the pure core; {@link
- * io.troupe.gateway.watch.TreeWatch} feeds it.
+ * Translates the partitions' change feeds, which refer to inodes, into changes of paths below one
+ * directory. {@link io.troupe.gateway.watch.WatchedTree} is the pure core; {@link
+ * io.troupe.gateway.watch.TreeWatch} drives it.
  */
 @NullMarked
 package io.troupe.gateway.watch;

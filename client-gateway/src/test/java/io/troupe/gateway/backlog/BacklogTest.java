@@ -29,7 +29,7 @@ final class BacklogTest {
               new ReplicaLocation(
                   new StripingPolicy(4096, 1), List.of(new OsdId(new UUID(3, 4))))));
 
-  /** As long as its name. */
+  /** Encodes only the name, so that the name determines a record's length. */
   private static final class ByName implements BacklogFile.Codec {
     @Override
     public byte[] encode(Deferred change) {

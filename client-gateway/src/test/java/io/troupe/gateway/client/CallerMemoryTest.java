@@ -24,7 +24,7 @@ final class CallerMemoryTest {
         .withMessageContaining(why);
   }
 
-  /** By another thread, as an OSD's answers come. */
+  /** Fills the buffer on another thread, as an OSD's reply does. */
   private static CompletionStage<Result<Integer>> answer(MemorySegment destination) {
     return CompletableFuture.supplyAsync(
         () -> {

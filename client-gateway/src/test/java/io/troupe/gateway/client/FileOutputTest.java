@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** How many pieces of a stream are in flight, and how large they are. */
+/** Tests the number and size of a stream's chunks in flight. */
 final class FileOutputTest {
   private static final int MIB = 1 << 20;
 

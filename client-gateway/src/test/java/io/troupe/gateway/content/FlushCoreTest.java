@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** In which order flushes of a file follow each other, and who waits for which. */
+/** Tests the order of a file's flushes, and which callers wait for which flush. */
 final class FlushCoreTest {
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
   private static final FileTime TIME = new FileTime(10, 0);
@@ -92,7 +92,7 @@ final class FlushCoreTest {
     assertThat(flush("strict", Flushing.CLOSE)).containsExactly(new FlushStep.Sync(OSD, false));
   }
 
-  /** They may have heard of another durability. */
+  /** Other clients may have seen a different durability setting. */
   @Test
   void anFsyncAsksForWhatOthersHaveClosedThoughOwnClosesWait() {
     content.reaches(new Attributes(9, 0100644, 1, 0, 0, 0, 100, 0, TIME, TIME, TIME));
@@ -161,7 +161,7 @@ final class FlushCoreTest {
     core.metadataSynced(OK);
     assertThat(core.reportBeside()).isEmpty();
 
-    core.attributes(told(4096)); // another client's, which its OSD is asked for now
+    core.attributes(told(4096)); // another client's data, which its OSD is now asked to sync
 
     assertThat(core.reportBeside()).singleElement().isInstanceOf(FlushStep.Report.class);
   }
@@ -289,7 +289,7 @@ final class FlushCoreTest {
 
     assertThat(answers).containsExactly("close");
     assertThat(core.isIdle()).isFalse();
-    assertThat(flush("next", Flushing.FSYNC)).isEmpty(); // which must not miss that report
+    assertThat(flush("next", Flushing.FSYNC)).isEmpty(); // it must not miss that report
     assertThat(core.reported(Result.failed(Errno.EIO)))
         .hasSize(2)
         .contains(new FlushStep.Sync(OSD, false));
@@ -326,7 +326,8 @@ final class FlushCoreTest {
   @Test
   void whatWasWrittenAgainIsNotLostWithAnOsdThatHasLeftTheFileToAnother() {
     content.writeBegins(List.of(OSD), 1);
-    content.acknowledged(OSD, 5, true); // and then by 6: nothing that is kept is older
+    // then replayed to incarnation 6, so no retained write is older
+    content.acknowledged(OSD, 5, true);
     flush("close", Flushing.CLOSE);
     Result<Synced> left = Result.ok(new Synced(6, 1));
 

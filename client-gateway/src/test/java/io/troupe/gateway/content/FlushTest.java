@@ -65,7 +65,7 @@ final class FlushTest {
                   1, List.of(new ReplicaLocation(new StripingPolicy(4096, 2), List.of(ONE, TWO))))),
           Optional.empty());
 
-  /** What each OSD answers to a sync, and the MRC to a report, unless it takes its time. */
+  /** Gives scripted, optionally delayed replies to OSD syncs and MRC reports. */
   private static final class Osds extends NoCluster {
     final Map<OsdId, Result<Synced>> answers = new HashMap<>();
     final CompletableFuture<Result<Synced>> lateSync = new CompletableFuture<>();
@@ -75,17 +75,17 @@ final class FlushTest {
     /** OSDs that were asked to sync at once. */
     final Set<OsdId> atOnce = new HashSet<>();
 
-    /** Where the MRC was asked to wait for its disk. */
+    /** The commands that asked the MRC to sync. */
     final List<VolumeCommand> synced = new ArrayList<>();
 
-    /** As the MRC knows it. */
+    /** The file size at the MRC. */
     long size;
 
     Optional<Result<Attributes>> refusal = Optional.empty();
     Result<Done> syncAnswer = Result.ok(Done.DONE);
 
     @Override
-    @SuppressWarnings("unchecked") // of a Sync
+    @SuppressWarnings("unchecked") // the command is a Sync
     public <T> CompletionStage<Result<T>> askReplica(
         OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command) {
       if (command.apply(TestInbox.<Result<T>>create().getRef()) instanceof ReplicaCommand.Sync sync
@@ -100,7 +100,7 @@ final class FlushTest {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // of a ReportSize
+    @SuppressWarnings("unchecked") // each reply matches its command
     public <T> CompletionStage<Result<T>> askVolume(
         PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
       VolumeCommand asked = command.apply(TestInbox.<Result<T>>create().getRef());
@@ -138,7 +138,7 @@ final class FlushTest {
   private final Flush flush = flush(osds, retry, MetadataDurability.ALWAYS, osd -> false);
   private OpenInode open = open(flush);
 
-  /** Of a client that keeps no copies. */
+  /** Creates a flusher that keeps no copies of writes. */
   private static Flush flush(
       ClusterPort cluster, Retry retry, MetadataDurability durability, Predicate<OsdId> isThere) {
     ObjectIo none =
@@ -160,7 +160,7 @@ final class FlushTest {
     return by.opened(new FileId(new VolumeId(new UUID(0, 1)), 9), DESCRIPTION);
   }
 
-  /** A write that is answered, and told to nobody. */
+  /** Records an acknowledged write that needs no size report. */
   private void write(OsdId osd, long incarnation) {
     KnownContent.Target t = open.content().target();
     open.content().writeBegins(List.of(osd), 1);
@@ -234,7 +234,7 @@ final class FlushTest {
     assertThat(flush()).isEqualTo(Result.ok(Done.DONE));
   }
 
-  /** One whose disk needs longer for each sync than answers take as a rule. */
+  /** An OSD whose syncs take longer than the usual request timeout. */
   private static final class SlowOsd extends NoCluster {
     private final SimTimer timer;
     private final Duration takes;
@@ -253,7 +253,7 @@ final class FlushTest {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // of a Sync
+    @SuppressWarnings("unchecked") // the command is a Sync
     public <T> CompletionStage<Result<T>> askReplica(
         OsdId osd,
         FileId file,
@@ -275,7 +275,7 @@ final class FlushTest {
     assertThat(synced(Duration.ofSeconds(7), losesFirst, false)).isEqualTo(Result.ok(Done.DONE));
   }
 
-  /** Its master has died with the first question, and another one serves after three seconds. */
+  /** The set's master dies with the first request, and a new one serves after three seconds. */
   @Test
   void aSetIsAskedAgainAsSoonAsAnotherMasterMayServe() {
     SimTimer timer = new SimTimer(0);
@@ -283,7 +283,7 @@ final class FlushTest {
     NoCluster set =
         new NoCluster() {
           @Override
-          @SuppressWarnings("unchecked") // of a Sync
+          @SuppressWarnings("unchecked") // the command is a Sync
           public <T> CompletionStage<Result<T>> askReplica(
               OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command) {
             asked.add(Duration.ofNanos(timer.nanos()));
@@ -310,7 +310,7 @@ final class FlushTest {
     assertThat(asked).hasSizeLessThan(25);
   }
 
-  /** Each question is given up after half a minute, and asked again before. */
+  /** Each request times out after 30 s, and is resent before that. */
   @Test
   void whereTheOsdIsThereItsDiskMayStandStill() {
     assertThat(synced(Duration.ofSeconds(28), true, true)).isEqualTo(Result.ok(Done.DONE));
@@ -319,9 +319,9 @@ final class FlushTest {
   }
 
   /**
-   * Syncs what was written to an OSD.
+   * Syncs a write on a slow OSD.
    *
-   * @param isThere though it does not answer
+   * @param isThere whether the OSD counts as alive while it does not reply
    */
   private Result<Done> synced(Duration takes, boolean losesFirst, boolean isThere) {
     SimTimer timer = new SimTimer(0);
@@ -391,7 +391,7 @@ final class FlushTest {
     assertThat(open.isClean()).isTrue();
   }
 
-  // ---- where the MRC acknowledges changes before they are on its disk
+  // ---- the MRC acknowledges changes before they are durable
 
   private final Flush lazily = flush(osds, retry, MetadataDurability.INTERVAL, osd -> false);
   private final OpenInode openLazily = open(lazily);
@@ -426,7 +426,7 @@ final class FlushTest {
     assertDone(lazily.of(openLazily, Flushing.FSYNC));
     assertThat(osds.atOnce).containsExactly(ONE);
 
-    osds.size = 5000; // another client's
+    osds.size = 5000; // written by another client
     assertDone(lazily.of(openLazily, Flushing.FSYNC));
     assertThat(osds.atOnce).containsExactlyInAnyOrder(ONE, TWO);
   }

@@ -32,7 +32,7 @@ class HolesTest {
     return new ReplicaLocation(new StripingPolicy(OBJECT, width), OSDS.subList(0, width));
   }
 
-  /** OSDs that tell of three objects at a time, and of none now and then. */
+  /** Simulates OSDs whose replies cover three objects each, and sometimes contain no extent. */
   private static Holes.Osds over(boolean[] blocks, int width) {
     return (osd, from) -> {
       List<ReplicaExtents.Extent> extents = new ArrayList<>();
@@ -88,7 +88,7 @@ class HolesTest {
     assertThat(of(holes.allocatedBytes(100))).isEqualTo(Result.ok(blocks * BLOCK));
   }
 
-  /** A TiB, and a copy that goes by holes: in a bounded number of steps each, and to its end. */
+  /** Walks a 1 TiB file as a sparse copy does. Each seek takes a bounded number of requests. */
   @Example
   void areFoundInLongFilesInBoundedSteps() {
     long size = 1L << 40;

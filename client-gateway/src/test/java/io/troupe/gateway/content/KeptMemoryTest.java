@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Who waits for room, and for how long. */
+/** Tests which writes wait for journal space, and for how long. */
 final class KeptMemoryTest {
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
   private static final Duration PATIENCE = Duration.ofSeconds(30);

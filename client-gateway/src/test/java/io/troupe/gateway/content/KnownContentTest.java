@@ -19,7 +19,7 @@ final class KnownContentTest {
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
   private static final FileTime LATER = new FileTime(50, 0);
 
-  /** By a clock that is a little ahead. */
+  /** The time of a clock that is slightly ahead. */
   private static final FileTime SOON = new FileTime(51, 0);
 
   private final KnownContent known =

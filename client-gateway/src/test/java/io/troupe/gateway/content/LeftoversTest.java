@@ -8,7 +8,7 @@ import io.troupe.actors.id.VolumeId;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What is known to be lost of that which closes have left to OSDs. */
+/** Tests when data with a pending background sync counts as lost. */
 final class LeftoversTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(0, 1)), 9);
 

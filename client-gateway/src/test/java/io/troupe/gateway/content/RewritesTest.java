@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** For which OSDs writes are copied, and what becomes of the copies. */
+/** Tests for which OSDs writes are copied, and how the copies are replayed. */
 final class RewritesTest {
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
   private static final FileId FILE = new FileId(new VolumeId(new UUID(0, 1)), 9);
@@ -51,10 +51,10 @@ final class RewritesTest {
         }
       };
 
-  /** More than half full with a single write. */
+  /** A single write fills more than half of this budget. */
   private final KeptMemory memory = new KeptMemory(LENGTH, PATIENCE, NONE);
 
-  /** What the OSD answers to writes that are made again. */
+  /** The OSD's replies to replayed writes. */
   private Function<ObjectRequest, CompletableFuture<Result<Transfer>>> answers =
       request -> CompletableFuture.completedFuture(Result.failed(Errno.EIO, "none is there"));
 
@@ -82,7 +82,7 @@ final class RewritesTest {
         Rules.ALL);
   }
 
-  /** Returns whether it was copied while it was under way. */
+  /** Returns whether the write was copied while it was in flight. */
   private boolean write(long rank) {
     return write(open, rank);
   }
@@ -148,7 +148,7 @@ final class RewritesTest {
   void whereThereIsNoTimerAnyMoreNobodyIsLeftWaiting() {
     answers = request -> new CompletableFuture<>();
     OpenInode next = open();
-    for (int i = 1; i <= 64; i++) { // the last ones find too many under way, and have to wait
+    for (int i = 1; i <= 64; i++) { // the last replays exceed the in-flight limit, and have to wait
       write(i);
       write(next, 100 + i);
     }

@@ -3,7 +3,7 @@ package io.troupe.gateway.content;
 import io.troupe.actors.fs.Attributes;
 import java.util.Optional;
 
-/** The surroundings of a flush, as a test sets them. */
+/** A flush environment whose values a test sets. */
 final class TestEnvironment implements FlushCore.Environment {
   boolean syncsLater;
   long aloneSince;

@@ -24,8 +24,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 
 /**
- * Several clients append to one file, and do not hear of each other: each append that succeeded is
- * there, whole, where its client was told. Objects are small, so that many appends lie in two.
+ * Several clients without delegations append to one file. Each successful append must be intact at
+ * the returned offset. Objects are small, so that many appends span two.
  */
 final class AppendSimTest {
   private static final ActorRef<SessionEvent> SESSION = TestInbox.<SessionEvent>create().getRef();
@@ -44,7 +44,7 @@ final class AppendSimTest {
     int appends;
     int failed;
 
-    /** OSDs forget what they know of the file, though somebody writes. */
+    /** Whether OSDs drop their in-memory state of the file during the appends. */
     boolean forgets;
 
     Run(long seed) {
@@ -96,7 +96,7 @@ final class AppendSimTest {
               });
     }
 
-    /** Nobody has used the file for long; or a client tells how far it reaches. */
+    /** Sometimes passivates a replica, or makes a client report its size. */
     private void others() {
       switch (sim.random.nextInt(10)) {
         case 0 -> {

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What was asked of a file and when, and what it may look like accordingly. A byte may come from
- * any write or truncate that is not known to be older than one which succeeded.
+ * Records the timed operations on a file, and checks its contents against them. A byte may come
+ * from any write or truncate that is not known to be older than a successful one.
  */
 final class History {
   static final int UNIT = 512;
@@ -26,7 +26,7 @@ final class History {
     long ended = Long.MAX_VALUE;
     boolean succeeded;
 
-    /** It succeeded, but a flush told that it may be lost. */
+    /** The change succeeded, but a flush reported that it may be lost. */
     boolean lost;
 
     Change(byte value, boolean truncate, int from, int to, long begun) {
@@ -72,12 +72,12 @@ final class History {
     c.succeeded = success;
   }
 
-  /** An fsync failed: what it was to make durable may be gone. */
+  /** Records a failed fsync, after which the earlier writes may be lost. */
   void lostUntilNow() {
     changes.stream().filter(c -> c.ended <= now && !c.truncate).forEach(c -> c.lost = true);
   }
 
-  /** What is durable has all changes that had succeeded at that time. */
+  /** Checks that the durable state includes all changes that had succeeded when the flush began. */
   void check(SimCluster cluster, long flushBegun) {
     for (int unit = 0; unit < UNITS; unit++) {
       int u = unit;

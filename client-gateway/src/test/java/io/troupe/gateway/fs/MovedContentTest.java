@@ -30,17 +30,17 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 
-/** A client has a file open of which an OSD leaves its part to another one, and is gone then. */
+/** Part of an open file is migrated to another OSD, and the former OSD then goes offline. */
 final class MovedContentTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final OsdId NEXT = new OsdId(new UUID(5, 5));
 
-  /** What the first OSD had another one has, after {@link #move}. */
+  /** A cluster in which {@link #move} migrates the first OSD's data to another OSD. */
   private static final class Cluster extends SimCluster {
     private OsdId former = NEXT;
     private long lastIncarnation;
 
-    /** The former one knows nothing of the file any more. */
+    /** Whether the former OSD has no record of the file any more. */
     private boolean hasForgotten;
 
     Cluster(SimTimer sim) {
@@ -97,7 +97,7 @@ final class MovedContentTest {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // of a SyncOf
+    @SuppressWarnings("unchecked") // the command is a SyncOf
     public <T> CompletionStage<Result<T>> askReplica(
         OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command) {
       ReplicaCommand asked = command.apply(TestInbox.<Result<T>>create().getRef());
@@ -156,7 +156,7 @@ final class MovedContentTest {
     of(fs.fsync(handle));
   }
 
-  /** Attributes tell how far a file reaches, and not where it is. */
+  /** Attributes refresh a file's size, but not its location. */
   @Test
   void whoLooksAtTheFileAllTheTimeHoldsUpNoFsync() {
     long handle = openAndWrite(3);
@@ -205,7 +205,7 @@ final class MovedContentTest {
     assertThat(cluster.at(0)).isEqualTo((byte) 4);
   }
 
-  /** It was away for so long that the cluster took the file for closed. */
+  /** The client was unreachable for so long that the cluster considered the file closed. */
   @Test
   void whoWasGivenUpLooksWhereTheContentIsFirst() {
     long handle = openAndWrite(3);

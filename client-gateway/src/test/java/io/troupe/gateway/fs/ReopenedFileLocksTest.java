@@ -20,7 +20,7 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 
-/** A file is closed while its MRC is started anew, and opened again and locked just after that. */
+/** A file is closed while its MRC restarts, and is reopened and locked just afterwards. */
 final class ReopenedFileLocksTest {
   private static final class Cluster extends SimCluster {
     boolean losesCloses;
@@ -33,7 +33,7 @@ final class ReopenedFileLocksTest {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // of a claim
+    @SuppressWarnings("unchecked") // the command is a ClaimLocks
     public <T> CompletionStage<Result<T>> askVolume(
         PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
       VolumeCommand c = command.apply(nobody());

@@ -19,14 +19,14 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 
-/** Two clients have one file open, and do not hear of each other. */
+/** Two clients without delegations have one file open. */
 final class SharedFileTest {
   private static final Duration MRC_WITHIN = Duration.ofSeconds(60);
 
   private final SimTimer sim = quick();
   private boolean mrcIsAway;
 
-  /** When it is asked to finish a cut. */
+  /** Whether the MRC goes offline when it is asked to finish a truncate. */
   private boolean mrcGoes;
 
   private final SimCluster cluster =

@@ -55,9 +55,9 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A cluster with one file, in memory: the file's metadata at the MRC and its objects on OSDs that
- * tell what is durable from what is not. Each message takes its time; some get lost before or after
- * they were carried out.
+ * An in-memory model of a cluster with one file: its metadata at the MRC, and its objects on OSDs
+ * that distinguish durable from volatile data. Messages are delayed, and requests or replies may be
+ * lost.
  */
 class SimCluster extends NoCluster implements ObjectIo {
   static final long INODE = 9;
@@ -65,10 +65,10 @@ class SimCluster extends NoCluster implements ObjectIo {
 
   private static final FileTime BORN = new FileTime(10, 0);
 
-  /** In which a Volume has to answer; then it is asked again. */
+  /** The timeout of one request to the Volume. */
   private static final Duration ATTEMPT = Duration.ofSeconds(1);
 
-  /** What the Volume was asked, in order. */
+  /** The requests that were sent to the Volume, in order. */
   final List<VolumeCommand> asked = new ArrayList<>();
 
   private final Map<OperationId, CompletionStage<? extends Result<?>>> answered = new HashMap<>();
@@ -79,18 +79,17 @@ class SimCluster extends NoCluster implements ObjectIo {
   final List<Osd> osds = new ArrayList<>();
   XLocSet xlocs;
 
-  /** The MRC's clock, of this client's. */
+  /** How far the MRC's clock is ahead of the client's. */
   Duration clockAhead = Duration.ZERO;
 
-  /** Of a message in a hundred. */
   int lossPercent;
 
   int busyPercent;
 
-  /** Until then no disk takes anything or gives anything back, though all nodes are there. */
+  /** All disks hang until this time, although the nodes stay alive. */
   private long stillUntilNanos;
 
-  /** Object requests that are lost are not answered, and so asked again. */
+  /** Whether lost object requests time out, and are therefore retried. */
   boolean silent;
 
   /** The view of the last object request. */
@@ -116,22 +115,22 @@ class SimCluster extends NoCluster implements ObjectIo {
 
   private long incarnation = 1;
 
-  /** Numbers of those that were carried out since. */
+  /** The numbers of the close batches that this incarnation has applied. */
   private final Set<Long> closes = new HashSet<>();
 
   private long round;
   private FileTime mtime = BORN;
   private Optional<PendingCut> pending = Optional.empty();
 
-  /** Cuts wait in the list until somebody runs them. */
+  /** Whether truncates at the OSDs wait in {@link #held} until the test runs them. */
   boolean cutsHeld;
 
   final List<Runnable> held = new ArrayList<>();
 
-  /** Answers to opens and to set attributes that are asked for now come when this is done. */
+  /** Delays the replies to open and setattr requests until it completes. */
   CompletableFuture<Done> opensAndSetsHeld = CompletableFuture.completedFuture(Done.DONE);
 
-  /** Those that were begun, which the MRC does not forget. */
+  /** The truncates that have begun. The set survives an MRC restart. */
   private final Set<OperationId> truncated = new HashSet<>();
 
   /** The File entity does one truncate at a time. */
@@ -158,14 +157,14 @@ class SimCluster extends NoCluster implements ObjectIo {
       durable = copyOf(objects);
     }
 
-    /** Of the machine. */
+    /** Simulates a reboot of the machine. */
     void restart() {
       objects = copyOf(durable);
       incarnation++;
       tail = new Tail(epoch);
     }
 
-    /** It has forgotten what it need not know, as a replica does that nobody has used lately. */
+    /** Syncs and drops the in-memory state, as an idle replica does. */
     void passivate() {
       sync();
       tail = new Tail(epoch);
@@ -259,7 +258,7 @@ class SimCluster extends NoCluster implements ObjectIo {
     return bytes == null ? 0 : bytes[STRIPING.offsetInObject(offset)];
   }
 
-  /** Durable or not. */
+  /** Returns the current byte, whether or not it is durable. */
   byte at(long offset) {
     long object = STRIPING.objectOf(offset);
     byte[] bytes = osds.get(STRIPING.columnOf(object)).objects.get(object);
@@ -278,12 +277,12 @@ class SimCluster extends NoCluster implements ObjectIo {
     return durability == MetadataDurability.ALWAYS ? size : sizeOnDisk;
   }
 
-  /** The MRC's machine has. */
+  /** Simulates a power loss of the MRC's machine. */
   void losePower() {
     size = durableSize();
   }
 
-  /** The Volume has lost what it had in memory. */
+  /** Drops the Volume's in-memory state. */
   void restartMrc() {
     closes.clear();
     incarnation++;
@@ -292,12 +291,11 @@ class SimCluster extends NoCluster implements ObjectIo {
     answered.clear();
   }
 
-  /** All disks do, for so long. */
   void standStill(Duration time) {
     stillUntilNanos = sim.nanos() + time.toNanos();
   }
 
-  /** Of the time that somebody waits, what he has to wait for the disks. */
+  /** Returns the remaining duration of the stall, at most the limit. */
   private Duration untilDisksGoOn(Duration limit) {
     long nanos = Math.max(0, stillUntilNanos - sim.nanos());
     return nanos < limit.toNanos() ? Duration.ofNanos(nanos) : limit;
@@ -311,7 +309,7 @@ class SimCluster extends NoCluster implements ObjectIo {
     return sim.random.nextInt(100) < percent;
   }
 
-  /** Carries out at one moment and answers at a later one, unless the message is lost. */
+  /** Executes a request after a delay and replies after another, unless a message is lost. */
   private <T> CompletionStage<Result<T>> later(Supplier<CompletionStage<Result<T>>> action) {
     return later(Errno.EIO, action);
   }
@@ -321,7 +319,7 @@ class SimCluster extends NoCluster implements ObjectIo {
     CompletableFuture<Result<T>> answer = new CompletableFuture<>();
     sim.soon(
         () -> {
-          if (unanswered == Errno.EAGAIN && areStill()) { // the MRC
+          if (unanswered == Errno.EAGAIN && areStill()) { // a request to the MRC
             sim.after(ATTEMPT, () -> answer.complete(Result.failed(unanswered, "no answer")));
             return;
           }
@@ -341,7 +339,7 @@ class SimCluster extends NoCluster implements ObjectIo {
     return CompletableFuture.completedFuture(result);
   }
 
-  @SuppressWarnings("unchecked") // nobody is told anything
+  @SuppressWarnings("unchecked") // the reference never receives a message
   static <T> ActorRef<T> nobody() {
     return (ActorRef<T>) NOBODY;
   }
@@ -370,7 +368,7 @@ class SimCluster extends NoCluster implements ObjectIo {
         : answer;
   }
 
-  /** As the Volume: what succeeded is answered again. */
+  /** Returns the stored reply to a retried operation that has succeeded, as the Volume does. */
   private CompletionStage<? extends Result<?>> once(OperationId id, VolumeCommand command) {
     CompletionStage<? extends Result<?>> known = answered.get(id);
     if (known != null) {
@@ -493,12 +491,14 @@ class SimCluster extends NoCluster implements ObjectIo {
             });
   }
 
-  /** Another client asks for it. */
+  /** Truncates on behalf of another client. */
   CompletionStage<Result<FileDescription>> truncate(long sizeBytes) {
     return truncate(Optional.empty(), sizeBytes, Long.MAX_VALUE);
   }
 
-  /** As the real one: begun once, however often it is asked for, and on the disk before the cut. */
+  /**
+   * Like the real truncate, begins once despite retries, and is durable before the OSDs apply it.
+   */
   private CompletionStage<Result<FileDescription>> truncate(
       Optional<OperationId> operation, long sizeBytes, long writtenBytes) {
     truncating =
@@ -567,7 +567,7 @@ class SimCluster extends NoCluster implements ObjectIo {
     return !osd(id).broken;
   }
 
-  /** What a disk has not done in time it does all the same. */
+  /** A stalled disk still executes a request that has timed out. */
   @Override
   public <T> CompletionStage<Result<T>> askReplica(
       OsdId id,
@@ -624,7 +624,7 @@ class SimCluster extends NoCluster implements ObjectIo {
       sim.after(
           untilDisksGoOn(patience),
           () -> {
-            if (areStill()) { // not begun after that time
+            if (areStill()) { // an OSD starts no request after its deadline
               answer.complete(Result.failed(Errno.ETIMEDOUT, "no answer"));
             } else {
               var unused = transfer(id, r, memory, patience).thenAccept(answer::complete);

@@ -13,8 +13,8 @@ import java.util.Queue;
 import java.util.Random;
 
 /**
- * All that happens, one thing after the other in an order that a seed chooses. Time passes only
- * when nothing else is to be done, or when the seed wants it to.
+ * A deterministic scheduler that runs events one at a time, in an order that a seed chooses. Time
+ * advances when no event is ready, and otherwise at random.
  */
 public final class SimTimer extends Clock implements Timer {
   final Random random;
@@ -23,7 +23,7 @@ public final class SimTimer extends Clock implements Timer {
   private long lastTimer;
   private long nanos;
 
-  /** In one of so many steps time passes though there is something else to be done. */
+  /** In one of this many steps, time advances although an event is ready. */
   int patience = 20;
 
   private record Due(long nanos, long number, Runnable action) implements Comparable<Due> {
@@ -39,7 +39,7 @@ public final class SimTimer extends Clock implements Timer {
     random = new Random(seed);
   }
 
-  /** To be done at some moment from now on. */
+  /** Schedules an action for an arbitrary later step. */
   public void soon(Runnable action) {
     ready.add(action);
   }
@@ -58,7 +58,7 @@ public final class SimTimer extends Clock implements Timer {
     nanos += time.toNanos();
   }
 
-  /** Does one thing; false when nothing is left. */
+  /** Runs one event; returns false if none is left. */
   public boolean step() {
     if (!ready.isEmpty() && (timers.isEmpty() || random.nextInt(patience) > 0)) {
       ready.remove(random.nextInt(ready.size())).run();

@@ -29,16 +29,14 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two writers, somebody who flushes and somebody who truncates, in any order of what happens: after
- * a flush that succeeded, all that had succeeded before it began is durable, and the MRC knows the
- * size.
+ * Interleaves two writers with flushes and truncates at random. After a successful flush, every
+ * change that had succeeded before it began must be durable, and the MRC must have the size.
  */
 final class VolumeFileSystemSimTest {
   private static final ActorRef<SessionEvent> SESSION = TestInbox.<SessionEvent>create().getRef();
   private static final Name NAME = Name.of("f");
   private static final int CHANGES = 40;
 
-  /** One run. */
   private static final class Run {
     final SimTimer sim;
     final SimCluster cluster;
@@ -84,7 +82,7 @@ final class VolumeFileSystemSimTest {
       handles.add(opened.join().orThrow().handle());
     }
 
-    /** One write after the other, or another change now and then. */
+    /** Issues writes one after the other, with an occasional truncate. */
     void writer(int handle) {
       if (history.count() >= CHANGES) {
         return;
@@ -124,7 +122,7 @@ final class VolumeFileSystemSimTest {
                   r -> {
                     if (r instanceof Result.Ok<?>) {
                       history.ended(c, true);
-                    } // else whoever opens the file next may finish it
+                    } // a failed truncate may still be completed by the next open
                     sim.soon(() -> writer(handle));
                   }));
     }
@@ -133,7 +131,7 @@ final class VolumeFileSystemSimTest {
       return cluster.durability == MetadataDurability.ALWAYS ? fs.flush(handle) : fs.fsync(handle);
     }
 
-    /** Somebody who opens the file, and closes it, all the time. */
+    /** Opens and closes the file repeatedly. */
     void closer() {
       if (history.count() >= CHANGES) {
         return;
@@ -163,7 +161,7 @@ final class VolumeFileSystemSimTest {
                   }));
     }
 
-    /** Other things that happen now and then. */
+    /** Issues stats, and occasional ticks and crashes. */
     void others() {
       if (history.count() >= CHANGES) {
         return;
@@ -185,12 +183,12 @@ final class VolumeFileSystemSimTest {
       sim.soon(() -> writer(1));
       sim.soon(this::flusher);
       sim.soon(this::others);
-      // Somebody whose stage failed asks for nothing more, and the others would wait for it.
+      // A task whose stage failed stops, and the others would wait for it forever.
       while (failures.isEmpty() && sim.step()) {}
       assertThat(failures).isEmpty();
     }
 
-    /** What fails in a stage that nobody looks at. */
+    /** Records the exceptions of a stage that is not awaited. */
     private void noting(CompletionStage<?> stage) {
       var unused =
           stage.exceptionally(
@@ -200,7 +198,7 @@ final class VolumeFileSystemSimTest {
               });
     }
 
-    /** Releases while messages may still get lost; then all is well again. */
+    /** Releases the handles while messages may still be lost, and then stops the faults. */
     void end() {
       handles.forEach(h -> noting(fs.release(h)));
       fs.close();
@@ -331,7 +329,7 @@ final class VolumeFileSystemSimTest {
         });
   }
 
-  /** Applications that open, close and open again, while the MRC begins anew now and then. */
+  /** Applications that open, close and reopen the file while the MRC restarts occasionally. */
   private static final class Openers {
     final Run run;
     final List<Long> open = new ArrayList<>();
@@ -353,7 +351,7 @@ final class VolumeFileSystemSimTest {
       if (what < 3) {
         run.fs.report();
       }
-      // Somebody always has the file open: that one is never closed.
+      // The last handle is never closed, so the file stays open.
       if (what < 5 || open.size() == 1) {
         run.noting(
             run.fs
@@ -370,7 +368,7 @@ final class VolumeFileSystemSimTest {
       }
     }
 
-    /** All has been said. */
+    /** Lets all pending reports reach the MRC. */
     void settle() {
       for (int i = 0; i < 4; i++) {
         run.fs.report();
@@ -404,7 +402,7 @@ final class VolumeFileSystemSimTest {
         });
   }
 
-  /** What is lost may leave an open too many, until the session ends; never one too few. */
+  /** Lost messages may leave the count too high until the session ends, but never too low. */
   @Test
   void noOpenIsForgottenWhateverGetsLost() {
     Seeds.each(

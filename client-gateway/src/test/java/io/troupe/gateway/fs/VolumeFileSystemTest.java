@@ -119,7 +119,7 @@ final class VolumeFileSystemTest {
     assertThat(fs.isDone()).isTrue();
   }
 
-  /** A loss of power would else take both files. */
+  /** Otherwise a power loss could destroy both files. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void whatReplacesAnotherFileIsOnTheDiskBefore(boolean closed) {
@@ -137,7 +137,7 @@ final class VolumeFileSystemTest {
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 7);
   }
 
-  /** The new one would be gone as well. */
+  /** Otherwise both the old and the new data would be gone. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void whatAnOsdHasLostReplacesNothing(boolean known) {
@@ -154,7 +154,7 @@ final class VolumeFileSystemTest {
     assertFails(of(replace(later)), Errno.EIO);
     assertThat(cluster.asked).noneMatch(VolumeCommand.Rename.class::isInstance);
 
-    of(replace(later)).orThrow(); // who was told may want it all the same
+    of(replace(later)).orThrow(); // after the error, the caller may still choose to rename
   }
 
   private static CompletionStage<Result<Done>> replace(VolumeFileSystem in) {
@@ -234,7 +234,7 @@ final class VolumeFileSystemTest {
     CompletableFuture<Done> late = new CompletableFuture<>();
     cluster.opensAndSetsHeld = late;
     CompletionStage<Result<OpenedFile>> opening = fs.open(SimCluster.INODE, false);
-    sim.run(); // the MRC has answered and knows of no size
+    sim.run(); // the MRC has replied without the written size
 
     of(fs.release(writer)).orThrow();
     late.complete(Done.DONE);
@@ -329,7 +329,7 @@ final class VolumeFileSystemTest {
     assertThat(cluster.size).isEqualTo(5000);
   }
 
-  /** A copy reads then, and waits for the OSD as reads do. */
+  /** A sparse copy then reads the range, and waits for the OSD like any read. */
   @Test
   void whileAnOsdIsAwayNothingPassesForAHole() {
     long handle = open();
@@ -518,7 +518,7 @@ final class VolumeFileSystemTest {
     assertFails(of(lazy.sync()), Errno.EIO);
   }
 
-  // ---- the MRC began anew
+  // ---- MRC restarts
 
   private void tick() {
     fs.report();

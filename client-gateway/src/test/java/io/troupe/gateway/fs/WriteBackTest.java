@@ -41,7 +41,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** Which requests buffered writes become, and when. The objects have 4 KiB, on three OSDs. */
+/**
+ * Tests which requests result from buffered writes, and when. The objects have 4 KiB, on three
+ * OSDs.
+ */
 final class WriteBackTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(0, 1)), SimCluster.INODE);
   private static final int OBJECT = SimCluster.STRIPING.objectSizeBytes();

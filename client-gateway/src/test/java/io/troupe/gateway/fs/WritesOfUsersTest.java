@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** Writes that take privileges away, as all do but root's; and writes that append. */
+/** Tests writes that clear set-user-id and set-group-id, as all but root's do, and appends. */
 final class WritesOfUsersTest {
   private final SimTimer sim = new SimTimer(1);
   private final SimCluster cluster = new SimCluster(sim);

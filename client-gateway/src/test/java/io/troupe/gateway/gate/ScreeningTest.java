@@ -58,7 +58,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import scala.runtime.BoxedUnit;
 
-/** A guest that has the cluster's users 2001 and 2002 as 1001 and 1002, with groups likewise. */
+/**
+ * Tests authorization for a key that maps the client's users and groups 1001 and 1002 to the
+ * cluster's 2001 and 2002.
+ */
 final class ScreeningTest {
   private static final VolumeId VOLUME = new VolumeId(new UUID(1, 1));
   private static final long ROOT = FileId.ROOT_INODE;

@@ -39,7 +39,7 @@ import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** One OSD serves a set from another host, and one on the client's host has a copy. */
+/** A set's master is on another host, and a replica is on the client's host. */
 final class ReferredReadsTest {
   private static final NodeId MASTER = new NodeId(new UUID(0, 1));
   private static final NodeId NEAR = new NodeId(new UUID(0, 2));
@@ -48,9 +48,8 @@ final class ReferredReadsTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int LENGTH = 100_001;
   private static final int SEGMENT = 4;
-  private static final int FIRST_BLOCK = 250; // it reaches into the next part
+  private static final int FIRST_BLOCK = 250; // the read spans two parts
 
-  /** How the copy answers. */
   private enum Copy {
     GOOD,
     BAD,
@@ -167,7 +166,7 @@ final class ReferredReadsTest {
     }
   }
 
-  /** Whether it got what is there. */
+  /** Reads the range, and returns whether the data is correct. */
   private boolean read(StreamedIo io) {
     MemorySegment memory = MemorySegment.ofArray(new byte[LENGTH]);
     Result<Transfer> result =

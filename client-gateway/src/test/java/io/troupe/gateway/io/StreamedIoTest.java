@@ -87,7 +87,9 @@ final class StreamedIoTest {
     assertThat(told).containsExactly(refused);
   }
 
-  /** A client from outside tries the members in turn, and comes to the dead one again and again. */
+  /**
+   * A client outside the cluster tries the members in turn, and reaches the dead one repeatedly.
+   */
   @Test
   void aMemberThatWasSilentIsNotWaitedForAgain() throws Exception {
     try (DatagramSocket deaf = new DatagramSocket(0, InetAddress.getLoopbackAddress());
@@ -111,7 +113,7 @@ final class StreamedIoTest {
     }
   }
 
-  /** Else its clients would wait for as long as for a disk that stands still. */
+  /** Otherwise its clients would wait as long as for a stalled disk. */
   @ParameterizedTest
   @CsvSource({"true, true", "false, false"})
   void aSetIsThereWhileMostOfItsMembersAre(boolean secondIsOnline, boolean isThere)

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** What a client tells of the locks of a file that others lock, too, and when. */
+/** Tests which lock updates a client sends for a file that other clients lock too, and when. */
 final class ClientLocksTest {
   private static final long FILE = 9;
   private static final LockOwner PROCESS = new LockOwner(0, 1, false);
@@ -29,7 +29,7 @@ final class ClientLocksTest {
       List<LockWish> wishes,
       CompletableFuture<Result<LocksTold>> answer) {}
 
-  /** Others lock one file, too. It answers when the test says so. */
+  /** A Volume at which other clients lock one file. The test controls its replies. */
   private static final class Volume implements LockPort {
     final List<Told> told = new ArrayList<>();
     CompletableFuture<Result<Done>> published =
@@ -100,7 +100,7 @@ final class ClientLocksTest {
     assertThat(answer).isCompletedWithValue(Result.ok(true));
   }
 
-  /** It waits only for a while for what clients have. */
+  /** The Volume waits for lock reports only during its grace period. */
   @Test
   void aVolumeThatHasBegunAnewHearsOfLocksThoughNobodyCanSeeYetWhatWasWritten() {
     has(lock(0, 9));
@@ -165,7 +165,9 @@ final class ClientLocksTest {
     assertThat(locks.hasTold()).isTrue();
   }
 
-  /** A Volume may call the one whom it waits for: this client, under an earlier session. */
+  /**
+   * A Volume may notify the holder that it waits for, which can be this client's earlier session.
+   */
   @Test
   void callsThatLeadToNothingAreNotAnsweredAtOnceForEver() {
     var unused = wants(lock(0, 9));
@@ -178,7 +180,9 @@ final class ClientLocksTest {
     assertThat(volume.told).hasSizeBetween(2, 20);
   }
 
-  /** One of them has a lock that the MRC does not know of, and waits for one that it gives. */
+  /**
+   * One owner holds a lock that the MRC does not know of, and waits for one that the MRC grants.
+   */
   @Test
   void theMrcHearsOfAllWhoMayWaitForEachOther() {
     long own = FILE + 1;
@@ -197,7 +201,7 @@ final class ClientLocksTest {
     assertThat(second).isNotCompleted();
   }
 
-  /** The other one may have got a signal just now. */
+  /** The other waiter may just have been interrupted by a signal. */
   @Test
   void aDeadlockThatIsGoneInAMomentIsNone() {
     CompletionStage<Result<Boolean>> answer = wants(lock(0, 9));

@@ -26,7 +26,7 @@ final class PartitionOpensTest {
     opens.opened(begin(inode), inode);
   }
 
-  /** The Volume was asked and has begun anew. */
+  /** Polls the Volume, which replies with that incarnation. */
   private void begunAnew(Incarnation incarnation) {
     assertThat(opens.asks()).isTrue();
     opens.answered(incarnation);
@@ -251,7 +251,7 @@ final class PartitionOpensTest {
     begunAnew(SECOND);
     assertThat(opens.again()).hasSize(1);
 
-    open(1); // the close may end this one there
+    open(1); // the Volume may apply the stray close to this open
     nothingToTell();
     opens.closed(closes);
 
@@ -301,7 +301,10 @@ final class PartitionOpensTest {
     page(new OpenCount(1, 1, false), new OpenCount(2, 1, false));
   }
 
-  /** It might else take locks that somebody else has, of whom that Volume knows nothing. */
+  /**
+   * Otherwise the client might take the locks of another client that the new Volume does not know
+   * yet.
+   */
   @Test
   void whoHasOnlyAskedForLocksIsNotToldToHaveThem() {
     open(1);
@@ -318,7 +321,7 @@ final class PartitionOpensTest {
     assertThat(opens.hasLocks(1)).isTrue();
   }
 
-  /** The answer gave them to the former name, with which they go. */
+  /** The reply granted the claim to the former session, with which it ends. */
   @Test
   void whoHasGotAnotherNameAsksForLocksAgain() {
     open(1);

@@ -51,7 +51,7 @@ final class EntrancesTest {
         .containsExactly("d:9", "a:2551", "b:7", "c:2551");
   }
 
-  /** Those of one rack, say, may be away together, and stand together in the view. */
+  /** The nodes of one rack may be adjacent in the view and fail together. */
   @Test
   void everybodyIsAskedSoonerOrLater() {
     List<ServiceStatus> services = new ArrayList<>();
@@ -80,7 +80,7 @@ final class EntrancesTest {
 
     assertThat(entrances.isOfCluster(Optional.of(new UUID(0, 2)))).isFalse();
     assertThat(entrances.isOfCluster(Optional.of(ours))).isTrue();
-    assertThat(entrances.isOfCluster(Optional.empty())).isTrue(); // of an earlier version
+    assertThat(entrances.isOfCluster(Optional.empty())).isTrue(); // an older release
   }
 
   @Test

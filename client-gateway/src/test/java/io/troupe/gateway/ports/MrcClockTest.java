@@ -13,7 +13,7 @@ final class MrcClockTest {
   private final SimTimer own = new SimTimer(1);
   private final MrcClock clock = new MrcClock(own);
 
-  /** Makes something at an MRC whose clock is ahead; returns when. */
+  /** Simulates a create at an MRC with a skewed clock, and returns its timestamp. */
   private Instant make(Duration ahead, int millisThere, int millisBack) {
     Instant asked = clock.ownInstant();
     own.pass(Duration.ofMillis(millisThere));
@@ -33,7 +33,7 @@ final class MrcClockTest {
         Instant written = clock.instant();
         Instant next = make(ahead, random.nextInt(5), random.nextInt(5));
 
-        // As exactly as an answer takes its time.
+        // The message latency limits the accuracy.
         assertThat(written).isBetween(made.minusMillis(4), next.plusMillis(4));
       }
     }

@@ -42,7 +42,7 @@ final class MrcTest {
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(0, 1)), 0);
   private static final Duration LIMIT = Duration.ofSeconds(5);
 
-  /** Time passes only where somebody waits. */
+  /** A timer that advances only by the delays that are scheduled on it. */
   private static final class Waiting implements Timer {
     long nanos;
     long stoppedNanos;
@@ -64,7 +64,7 @@ final class MrcTest {
     }
   }
 
-  /** Answers what it is told to, from the last on always the same. */
+  /** Returns the scripted replies in order, and then repeats the last. */
   private static final class Volumes extends NoCluster {
     final List<VolumeCommand> asked = new ArrayList<>();
     final List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
@@ -79,7 +79,7 @@ final class MrcTest {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // of an Unlink or an incarnation
+    @SuppressWarnings("unchecked") // only Unlink and GetIncarnation are sent
     public <T> CompletionStage<Result<T>> askVolume(
         PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
       VolumeCommand c = command.apply(TestInbox.<Result<T>>create().getRef());
@@ -172,7 +172,7 @@ final class MrcTest {
 
   @Test
   void saysUntilWhenItWaitsByTheClockOfTheMrc() {
-    Instant begun = Instant.parse("2026-01-01T00:00:00Z"); // there; here it is another time
+    Instant begun = Instant.parse("2026-01-01T00:00:00Z"); // by the MRC's clock
     time.nanos = 77;
     volumes.incarnation =
         () -> {

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Expects to be asked nothing; what a test does ask it overrides. */
+/** A stub that fails the test on any request. Tests override the methods that they expect. */
 public class NoCluster implements ClusterPort {
   @Override
   public <T> CompletionStage<Result<T>> askVolume(

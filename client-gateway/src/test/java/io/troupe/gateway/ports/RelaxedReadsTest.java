@@ -45,7 +45,7 @@ final class RelaxedReadsTest {
   private static final NodeId B = new NodeId(new UUID(1, 1));
   private static final NodeId C = new NodeId(new UUID(1, 2));
 
-  /** Time passes as the test says, or where somebody waits to ask again. */
+  /** A timer that the test advances. If {@code waits} is set, scheduled delays advance it too. */
   private static final class Time implements Timer {
     private long nanos = 1;
     private final List<Runnable> later = new ArrayList<>();
@@ -67,7 +67,7 @@ final class RelaxedReadsTest {
     }
   }
 
-  /** Nodes whose records are as old as is told here; one that is missing does not answer. */
+  /** Members with a configurable staleness. A member without one does not reply. */
   private final class Nodes extends NoCluster {
     final Map<NodeId, Duration> age = new HashMap<>();
     final List<String> asked = new ArrayList<>();
@@ -92,7 +92,7 @@ final class RelaxedReadsTest {
       return answer(here != null && here.compareTo(relaxed.maxAge()) <= 0, index(node));
     }
 
-    @SuppressWarnings("unchecked") // who is asked answers with how many inodes there are
+    @SuppressWarnings("unchecked") // every reply is a usage report
     private <T> CompletionStage<Result<T>> answer(boolean answers, long inodes) {
       return CompletableFuture.completedFuture(
           answers
@@ -185,7 +185,7 @@ final class RelaxedReadsTest {
     assertThat(nodes.asked).containsExactly("B");
   }
 
-  /** Rather nothing than a state without them. */
+  /** A read fails rather than miss the client's own changes. */
   @Test
   void withoutAMasterOnlyWhoHasTheOwnChangesAnswers() {
     nodes.master = false;
@@ -214,7 +214,7 @@ final class RelaxedReadsTest {
     assertThat(time.later).hasSize(1);
   }
 
-  /** Else a question that is a little late finds no node that has looked since the change. */
+  /** Otherwise a slightly delayed read finds no member that has caught up since the change. */
   @Test
   void theLastLookIsWellBehindTheLastChange() {
     reads.changed(VOLUME);
@@ -232,7 +232,7 @@ final class RelaxedReadsTest {
     assertThat(time.later).isEmpty();
   }
 
-  /** A rename that one partition was asked for may have taken a name away in another. */
+  /** A rename sent to one partition may have removed a name in another. */
   @Test
   void ownChangesMayConcernAllPartitions() {
     nodes.partitions = 2;

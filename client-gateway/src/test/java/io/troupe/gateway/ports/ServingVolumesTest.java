@@ -27,7 +27,7 @@ final class ServingVolumesTest {
       new ServingVolumes(
           new NoCluster() {
             @Override
-            @SuppressWarnings("unchecked") // nothing else is asked
+            @SuppressWarnings("unchecked") // only GetIncarnation is sent
             public <T> CompletionStage<Result<T>> askVolume(
                 PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
               CompletableFuture<Result<Incarnation>> answer = new CompletableFuture<>();

@@ -40,7 +40,7 @@ public final class DirectoryNames {
     return Optional.ofNullable(bySubject.get(subject));
   }
 
-  /** Like {@link #named}, for a name that no longer leads to the directory. */
+  /** Like {@link #named}, but also removes the name, which no longer refers to the directory. */
   synchronized Optional<Entry> take(long subject) {
     return Optional.ofNullable(bySubject.remove(subject));
   }

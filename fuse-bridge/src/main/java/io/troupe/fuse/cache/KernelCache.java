@@ -17,12 +17,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
 /**
- * The kernel's caches of one mount. Each kind notes what it gives before it looks at the delegation
- * once more, and a recall comes here after it has taken the delegation: one of both sees the other.
- * Thread-safe.
+ * Keeps the kernel's caches of one mount coherent. Each tracker records an entry before it rechecks
+ * the delegation, and a recall removes the delegation before it arrives here, so at least one side
+ * of a race sees the other. Thread-safe.
  */
 public final class KernelCache implements OuterCache {
-  /** The kernel counts from when it takes a reply in, in ticks of up to 10 ms. */
+  /**
+   * Margin for cache timeouts: the kernel starts them when it processes the reply, in ticks of up
+   * to 10 ms.
+   */
   static final long SLACK_NANOS = Duration.ofMillis(100).toNanos();
 
   private final Delegations delegations;
@@ -34,11 +37,11 @@ public final class KernelCache implements OuterCache {
   private final RenameFollower renames;
 
   /**
-   * Of a kernel that has nothing yet.
+   * Creates the trackers for an empty kernel cache.
    *
-   * @param entries the longest that a name is valid
-   * @param inodes likewise attributes
-   * @param expiresNames whether the kernel knows FUSE_EXPIRE_ONLY; asked after INIT
+   * @param entries maximum cache timeout of a name
+   * @param inodes maximum cache timeout of attributes
+   * @param expiresNames whether the kernel supports FUSE_EXPIRE_ONLY; queried after INIT
    */
   public KernelCache(
       InodeFileSystem fs,
@@ -55,7 +58,7 @@ public final class KernelCache implements OuterCache {
     this.pages = new ShownPages(delegations, drops);
   }
 
-  /** Whether it hears of what others change. */
+  /** Whether the mount uses delegations, and is thus notified of other clients' changes. */
   public boolean isCoherent() {
     return delegations.areTaken();
   }
@@ -84,7 +87,10 @@ public final class KernelCache implements OuterCache {
     return renames;
   }
 
-  /** Names last: with its last one the kernel may drop an inode, as if it did not have it yet. */
+  /**
+   * Invalidates names last. The kernel may evict an inode with its last name, which looks like an
+   * inode that it has not instantiated yet.
+   */
   @Override
   public CompletionStage<Void> recalled(List<Long> subjects, boolean changed) {
     List<CompletableFuture<Void>> dropped = new ArrayList<>();
@@ -96,7 +102,10 @@ public final class KernelCache implements OuterCache {
     return CompletableFuture.allOf(dropped.toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Pages are not waited for: reads that have them locked may wait for the end of this. */
+  /**
+   * Does not wait for page invalidation, because reads that hold page locks may be waiting for this
+   * call.
+   */
   @Override
   public CompletionStage<Void> lost(int partition) {
     LongPredicate isThere = inode -> PartitionId.numberOf(inode) == partition;
@@ -107,7 +116,7 @@ public final class KernelCache implements OuterCache {
     return CompletableFuture.allOf(dropped.toArray(CompletableFuture<?>[]::new));
   }
 
-  /** The same, completed at that time at the latest. */
+  /** Returns the given future, and completes it at the deadline if it is still pending. */
   static CompletableFuture<Void> until(CompletableFuture<Void> dropped, long nanos) {
     long left = nanos - System.nanoTime();
     if (left <= 0) {

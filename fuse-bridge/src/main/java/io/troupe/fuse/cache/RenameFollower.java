@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 public final class RenameFollower {
   private static final Logger LOG = LoggerFactory.getLogger(RenameFollower.class);
 
-  /** A directory that does not fit gets its new name when a program looks that name up. */
+  /** If the queue is full, a directory gets its new name only when a program looks that name up. */
   private static final int QUEUE_CAPACITY = 1024;
 
   private static final int ATTEMPTS = 3;

@@ -16,17 +16,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 
 /**
- * The attributes that the kernel may use. It passes over a reply to GETATTR where it was told to
- * drop them meanwhile, and reads by the size that it had before. So it is told only where it has
- * something, and the first reply behind that gives it nothing to keep. Thread-safe.
+ * Tracks and invalidates the attributes in the kernel's cache. The kernel discards a GETATTR reply
+ * that races with an invalidation, and then reads with the old size. So only cached attributes are
+ * invalidated, and the first reply after a recall has a zero timeout. Thread-safe.
  */
 public final class ShownAttributes {
   private static final int RECALLED_BITS = 12;
 
-  /** So long after a reply the kernel may not have made the inode of it yet. */
+  /** How long after a reply the kernel may still be instantiating the inode. */
   private static final long COMING_NANOS = Duration.ofMillis(250).toNanos();
 
-  /** Doubles with each attempt: the kernel may also have evicted the inode, and never makes it. */
+  /**
+   * Doubles with each attempt, because the kernel may have evicted the inode, which then never
+   * appears.
+   */
   private static final long FIRST_RETRY_NANOS = Duration.ofMillis(1).toNanos();
 
   private static final class Shown {
@@ -45,7 +48,7 @@ public final class ShownAttributes {
   private final PageDrops drops;
   private final Validity longest;
 
-  /** Until it is recalled, as all delegations are in the end. */
+  /** An entry stays until its delegation is recalled, as every delegation eventually is. */
   private final Map<Long, Shown> shown = new HashMap<>();
 
   private final long[] justRecalled = new long[1 << RECALLED_BITS];
@@ -58,9 +61,10 @@ public final class ShownAttributes {
   }
 
   /**
-   * For a reply with these. While it has old pages it has to come back before each read.
+   * Returns the cache timeout for a reply with these attributes. It is zero while the kernel has
+   * stale pages, so that each read revalidates.
    *
-   * @param isNamed the reply may make the kernel's inode
+   * @param isNamed whether the reply may instantiate the kernel's inode
    */
   public Validity give(Attributes a, boolean isNamed) {
     if (!delegations.areTaken()) {
@@ -92,12 +96,14 @@ public final class ShownAttributes {
     }
   }
 
-  /** Before an access control list is asked for, which the kernel keeps beyond the attributes. */
+  /**
+   * Must be called before fetching an ACL, which the kernel caches beyond the attribute timeout.
+   */
   public synchronized void givesAcl(long inode) {
     shown.computeIfAbsent(inode, i -> new Shown(System.nanoTime())).hasAcl = true;
   }
 
-  /** Whether it may use some now. */
+  /** Whether the kernel may have unexpired attributes of the inode. */
   public synchronized boolean areValid(long inode) {
     Shown s = shown.get(inode);
     return s != null && s.untilNanos - System.nanoTime() > 0;
@@ -107,7 +113,7 @@ public final class ShownAttributes {
     return shown.keySet().stream().filter(which::test).toList();
   }
 
-  /** Empty where they are gone by now. */
+  /** Invalidates the attributes. Returns empty if there is nothing left to wait for. */
   Optional<CompletableFuture<Void>> recalled(long inode) {
     Shown s;
     synchronized (this) {

@@ -19,10 +19,11 @@ import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
 /**
- * The names that the kernel may use. To drop one it needs the lock of the directory, which a change
- * of this mount has while it waits, perhaps for a mount that waits for this one: that ends when the
- * name is valid no more, and for a while the kernel asks for each name of that directory.
- * Thread-safe.
+ * Tracks and invalidates the names in the kernel's dentry cache. Thread-safe.
+ *
+ * <p>Invalidation needs the directory's lock. A local change may hold that lock while it waits for
+ * another mount, which in turn waits for this one. The cycle ends when the name expires. The kernel
+ * then caches no names of that directory for a while.
  */
 public final class ShownNames {
   private static final int BUSY_BITS = 10;
@@ -34,7 +35,7 @@ public final class ShownNames {
 
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-  /** More than there are delegations: names of renames that failed are among them. */
+  /** Exceeds the number of delegations, because the targets of failed renames are tracked too. */
   private static final int MANY = 1 << 17;
 
   private record Shown(long directory, Name name, long inode, long untilNanos) {}
@@ -66,9 +67,9 @@ public final class ShownNames {
   }
 
   /**
-   * For a reply with this name.
+   * Returns the cache timeout for a reply with this name.
    *
-   * @param inode where it leads; 0, of a coherent mount, for nowhere
+   * @param inode the name's inode, or 0 for a missing name on a coherent mount
    */
   public Validity give(long directory, Name name, long inode) {
     if (!delegations.areTaken()) {
@@ -105,7 +106,7 @@ public final class ShownNames {
   /**
    * Follows a directory if a lookup or listing shows that it has lost its name without a recall.
    *
-   * @param inode where the name leads now; 0 for nowhere
+   * @param inode the name's current inode, or 0 if it is missing
    */
   public void resolved(long directory, Name name, long inode) {
     long subject = Subjects.ofName(directory, name);
@@ -123,7 +124,7 @@ public final class ShownNames {
     return busyUntil[Subjects.slot(directory, BUSY_BITS)] - System.nanoTime() > 0;
   }
 
-  /** False where another name is the same subject. */
+  /** Records the name. Returns false if its cache key collides with that of another valid name. */
   private synchronized boolean note(long directory, Name name, long inode, long nanos) {
     long now = System.nanoTime();
     long subject = Subjects.ofName(directory, name);
@@ -149,9 +150,10 @@ public final class ShownNames {
   }
 
   /**
-   * Before a rename: the kernel keeps the new name for as long as it would have kept the old.
+   * Prepares for a local rename, in which the kernel carries the old name's timeout over to the new
+   * name.
    *
-   * @return to be run after a success, whose reply has to wait for the stage
+   * @return an action to run on success; the reply must wait for its result
    */
   public Supplier<CompletableFuture<Void>> moves(
       long directory, Name name, long newDirectory, Name newName) {
@@ -178,7 +180,7 @@ public final class ShownNames {
     };
   }
 
-  /** The kernel is about to hear that it has taken the name away. */
+  /** Forgets a name before the reply that confirms its removal to the kernel. */
   public synchronized void gone(long directory, Name name) {
     long subject = Subjects.ofName(directory, name);
     shown.remove(subject);
@@ -235,7 +237,10 @@ public final class ShownNames {
         : invalid;
   }
 
-  /** Not before they are dropped: a rename that is under way may take one along. */
+  /**
+   * Must run only after the invalidation, because a rename in flight may still carry a timeout
+   * over.
+   */
   private synchronized void forget(List<Shown> dropped) {
     dropped.forEach(s -> shown.remove(Subjects.ofName(s.directory(), s.name()), s));
   }

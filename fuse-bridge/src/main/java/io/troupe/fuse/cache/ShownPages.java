@@ -16,16 +16,21 @@ import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
 /**
- * The pages that the kernel has of open files; of others the next open decides. A read(2) finds no
- * old ones from the recall on, since it asks for the attributes first, and these wait. A mapping
- * does until they are dropped, which the recall waits for, unless a request of this mount is in the
- * way that may wait for the recall. Thread-safe.
+ * Tracks and invalidates the kernel's cached pages of open files. Other files are revalidated at
+ * their next open. Thread-safe.
+ *
+ * <p>After a recall, read(2) sees no stale pages, because it first requests the attributes, and
+ * that reply waits. A memory mapping sees them until they are dropped. The recall waits for the
+ * drop, unless the drop is blocked by a local request that may itself wait for the recall.
  */
 public final class ShownPages {
-  /** A read that has a page locked may wait for the truncate that is being told of. */
+  /**
+   * Short, because a read that holds a page lock may be waiting for the truncate that caused the
+   * recall.
+   */
   private static final long READ_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** Gigabytes take longer, and the term is not to end over that. */
+  /** Dropping gigabytes takes longer, but the delegation lease must not expire meanwhile. */
   private static final long LONGEST_NANOS = Duration.ofSeconds(1).toNanos();
 
   private static final class OpenFile {
@@ -56,10 +61,10 @@ public final class ShownPages {
   }
 
   /**
-   * Before the kernel gets a handle.
+   * Counts a handle before the kernel gets it.
    *
-   * @param isUnchanged by these attributes the file is as it was when the kernel got its pages
-   * @return whether they may stay
+   * @param isUnchanged whether the attributes show no change since the kernel cached the pages
+   * @return whether the kernel may keep the pages
    */
   public boolean opened(Attributes a, boolean isUnchanged) {
     opened(a.inode(), isUnchanged);
@@ -118,12 +123,12 @@ public final class ShownPages {
     files.computeIfPresent(inode, (i, file) -> --file.handles == 0 ? null : file);
   }
 
-  /** Carries a READ out. */
+  /** Runs a READ, and counts it while it is in flight. */
   public <T> CompletionStage<T> reading(long inode, Supplier<CompletionStage<T>> read) {
     return during(inode, 1, 0, read);
   }
 
-  /** Carries a WRITE out. */
+  /** Runs a WRITE, and counts it while it is in flight. */
   public <T> CompletionStage<T> writing(long inode, Supplier<CompletionStage<T>> write) {
     return during(inode, 0, 1, write);
   }
@@ -171,12 +176,12 @@ public final class ShownPages {
         drops.dropped(inode).toCompletableFuture().copy(), System.nanoTime() + LONGEST_NANOS);
   }
 
-  /** Of those that are open. */
+  /** Returns the open inodes that match. */
   public synchronized List<Long> inodes(LongPredicate which) {
     return files.keySet().stream().filter(which::test).toList();
   }
 
-  /** Empty where there is nothing to wait for. */
+  /** Invalidates the file's pages. Returns empty if there is nothing to wait for. */
   Optional<CompletableFuture<Void>> recalled(long inode) {
     CompletableFuture<Void> dropped = new CompletableFuture<>();
     Optional<CompletableFuture<Void>> before;
@@ -193,7 +198,8 @@ public final class ShownPages {
     }
     drops.drop(inode, 0);
     var unused = drops.dropped(inode).thenRun(() -> dropped.complete(null));
-    if (before.isPresent()) { // what lets this one go on is in the way of that one, too
+    if (before.isPresent()) {
+      // A request that blocks this drop also blocks the earlier one, so end both waits together.
       var ignored = dropped.thenRun(() -> before.get().complete(null));
     }
     return Optional.of(KernelCache.until(dropped, System.nanoTime() + patience));

@@ -16,14 +16,18 @@ public record Attempt(int number, Duration crashUptime) {
   /** The exit status after which the supervisor retries indefinitely: EX_TEMPFAIL. */
   public static final int TEMPORARY_FAILURE = 75;
 
-  /** The supervisor's process id, the number and the uptime. */
+  /**
+   * The environment variable with the supervisor's process id, the attempt number and the uptime.
+   */
   static final String VARIABLE = "TROUPE_ATTEMPT";
 
-  /** Empty unless a supervisor has started this process, or if it is of an earlier version. */
+  /**
+   * Returns empty if no supervisor, or a supervisor of an older release, has started this process.
+   */
   public static Optional<Attempt> ofThisProcess() {
     return Optional.ofNullable(System.getenv(VARIABLE))
         .map(text -> text.split(" ", -1))
-        // An earlier version passes on the variables that it does not know.
+        // An older release passes on the variables that it does not know.
         .filter(words -> words[0].equals(System.getenv(Keeper.VARIABLE)))
         .map(words -> new Attempt(Integer.parseInt(words[1]), seconds(words[2])));
   }

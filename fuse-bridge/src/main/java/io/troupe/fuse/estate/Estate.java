@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What the process of a mount leaves to the next one, whenever it dies. That may be of a later
- * version: another layout gets another format.
+ * The state in shared memory that the next process of a mount needs, consistent at any crash point.
+ * The next process may be of a later release, so a layout change needs a new format number.
  *
  * <pre>
  *   header   | minor (8) | flags (8) | device (8) | roots (8) | holder (8) | session (2 + 78) | directory (2 + 4096) |
@@ -30,9 +30,9 @@ public final class Estate {
   private static final int DIRECTORY = SESSION + 80;
 
   /**
-   * Which mount it is, and what was agreed on with the kernel.
+   * Identifies the mount and the protocol negotiated with the kernel.
    *
-   * @param device the minor number of the mount's
+   * @param device the minor device number of the mount
    */
   public record Mount(Path directory, int device, int minor, long flags, Roots roots) {}
 
@@ -54,7 +54,7 @@ public final class Estate {
     this.removals = new NotedRemovals(slots);
   }
 
-  /** Of a new mount, in memory that is all zeros. */
+  /** Initializes the state of a new mount in zeroed memory. */
   static Estate begin(MemorySegment memory, Mount mount) {
     Estate estate = new Estate(memory);
     memory.set(ValueLayout.JAVA_LONG, MINOR, mount.minor());
@@ -66,14 +66,14 @@ public final class Estate {
     return estate;
   }
 
-  /** Empty where a later version has left it. */
+  /** Opens existing state. Returns empty if it has the format of a later release. */
   static Optional<Estate> left(MemorySegment memory) {
     return memory.get(ValueLayout.JAVA_LONG, 0) == FORMAT
         ? Optional.of(new Estate(memory))
         : Optional.empty();
   }
 
-  /** The mount point; empty where {@link #left} is. */
+  /** Reads the mount point. Returns empty if the format is unknown. */
   static Optional<Path> directory(MemorySegment memory) {
     return memory.get(ValueLayout.JAVA_LONG, 0) == FORMAT
         ? Optional.of(Path.of(text(memory, DIRECTORY)))
@@ -111,12 +111,15 @@ public final class Estate {
         word(ROOTS) == 2 ? Roots.TWO : Roots.ONE);
   }
 
-  /** How MRCs know the process that has noted all this. */
+  /** Returns the identity under which the MRCs know the process that wrote this state. */
   public Succession.Identity identity() {
     return new Succession.Identity(word(HOLDER), text(SESSION));
   }
 
-  /** Half of it costs the next process the time in which MRCs notice a death by themselves. */
+  /**
+   * Records the identity. After a torn update, the next process merely has to wait until the MRCs
+   * detect the crash themselves.
+   */
   public void identity(Succession.Identity now) {
     if (noted.filter(now::equals).isEmpty()) {
       noted = Optional.of(now);

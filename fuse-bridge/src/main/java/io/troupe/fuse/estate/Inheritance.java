@@ -18,31 +18,34 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What is passed from one process of a mount to the next, as open descriptors.
+ * The open descriptors that one process of a mount passes to the next.
  *
- * @param memory the descriptor of the estate
- * @param channels those of {@code /dev/fuse}: the kernel ends the requests of one that is closed.
- *     None where it cannot send requests again
+ * @param memory the descriptor of the handover state
+ * @param channels the descriptors of {@code /dev/fuse}, since closing one aborts its requests;
+ *     empty if the kernel cannot resend requests
  */
 public record Inheritance(Estate estate, int memory, List<Integer> channels) {
-  /** Has the numbers of the descriptors, that of the memory first. */
+  /**
+   * The environment variable that lists the descriptor numbers, starting with the handover state's.
+   */
   static final String VARIABLE = "TROUPE_INHERITED";
 
   public Inheritance {
     channels = List.copyOf(channels);
   }
 
-  /** Of a new mount. */
+  /** Creates the handover state of a new mount. */
   public static Inheritance begin(Estate.Mount mount, List<Integer> channels) throws IOException {
     int memory = Children.memory("troupe-mount");
     return new Inheritance(Estate.begin(map(memory), mount), memory, channels);
   }
 
   /**
-   * What this process was started with; empty where it is the first of its mount. A {@link Standby}
-   * must not call this before its turn, because it indexes the estate.
+   * Returns the descriptors that this process has inherited, or empty for the first process of a
+   * mount. A {@link Standby} must not call this before its turn, because it indexes the handover
+   * state.
    *
-   * @throws MountException where a later version has left it
+   * @throws MountException if the state has the format of a later release
    */
   public static Optional<Inheritance> ofThisProcess() throws IOException {
     String numbers =
@@ -55,7 +58,7 @@ public record Inheritance(Estate estate, int memory, List<Integer> channels) {
     return Optional.of(new Inheritance(estate, all.getFirst(), all.subList(1, all.size())));
   }
 
-  /** Reads only the header, so the process that writes the estate may still run. */
+  /** Reads only the header, so the process that writes the handover state may still be running. */
   static Path mountPoint(int memory) throws IOException {
     return Estate.directory(map(memory)).orElseThrow(Inheritance::unknownFormat);
   }
@@ -73,7 +76,7 @@ public record Inheritance(Estate estate, int memory, List<Integer> channels) {
     }
   }
 
-  /** Whether the mount is still there, if only for who has files open; it is not asked anything. */
+  /** Whether the mount still exists, even if detached with files open. Causes no FUSE request. */
   public boolean isMounted() throws IOException {
     if (channels.isEmpty()) {
       return new Connection(estate.mount().device()).isMountedOn(estate.mount().directory());

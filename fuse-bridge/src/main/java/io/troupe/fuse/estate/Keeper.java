@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class Keeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Keeper.class);
 
-  /** The process id of the shell that has started this process. */
+  /** The environment variable with the process id of the shell that has started this process. */
   static final String VARIABLE = "TROUPE_KEEPER";
 
   private static final long CHECK_SECONDS = 2;
@@ -109,12 +109,14 @@ public final class Keeper implements AutoCloseable {
     this.shell = startShell();
   }
 
-  /** For a mount that ends with this process. */
+  /** Starts a supervisor that only cleans up, for a mount that ends with this process. */
   public static Keeper start(Estate.Mount mount) throws IOException {
     return new Keeper(mount, List.of(), Successor.NONE);
   }
 
-  /** For a mount that outlives this process. Replaces the supervisor of the previous process. */
+  /**
+   * Starts a supervisor for a mount that outlives this process, and kills the previous supervisor.
+   */
   public static Keeper start(Inheritance inheritance, Successor successor) throws IOException {
     previous().ifPresent(ProcessHandle::destroyForcibly);
     Keeper keeper = new Keeper(inheritance.estate().mount(), inheritance.descriptors(), successor);
@@ -240,7 +242,7 @@ public final class Keeper implements AutoCloseable {
     }
   }
 
-  /** The mount ends with this process from now on. */
+  /** Stops the supervisor, so that the mount ends with this process. */
   @Override
   public synchronized void close() {
     if (closed.getCount() > 0) {

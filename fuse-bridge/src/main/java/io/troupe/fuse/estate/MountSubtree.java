@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param root the mount point, without symbolic links
  */
 public record MountSubtree(Path root) {
-  /** As in Linux. */
+  /** The limit of Linux on symbolic links in one path resolution. */
   private static final int MAX_LINKS = 40;
 
   /** Variables with paths that the shell, the dynamic linker, libc or the launcher may access. */

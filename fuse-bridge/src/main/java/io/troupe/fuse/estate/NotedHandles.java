@@ -32,9 +32,9 @@ public final class NotedHandles {
           .thenComparing(Succession.Written::mtime);
 
   /**
-   * One of them.
+   * An open handle.
    *
-   * @param request that it was the answer to; it may come again
+   * @param request the id of the request that opened it, which the kernel may resend
    */
   public record Handle(Succession.Inherited file, boolean readWrite, long request) {}
 
@@ -57,9 +57,9 @@ public final class NotedHandles {
   }
 
   /**
-   * Before a write is answered.
+   * Records the size and mtime before a write is answered.
    *
-   * @param now is asked in turn with others, so that the newest is noted last
+   * @param now called under the lock, so that the newest value is recorded last
    */
   public synchronized void written(long handle, Supplier<Optional<Succession.Written>> now) {
     Integer slot = byHandle.get(handle);
@@ -67,7 +67,7 @@ public final class NotedHandles {
     if (slot != null && written.isPresent()) {
       Succession.Written w = written.get();
       if (slots.word(slot, EPOCH) != w.truncateEpoch() + 1L) {
-        slots.set(slot, EPOCH, 0); // no size counts with another epoch than its own
+        slots.set(slot, EPOCH, 0); // a crash must not pair a size with the wrong epoch
       }
       slots.set(slot, MTIME, Slots.nanos(w.mtime()));
       slots.set(slot, SIZE, w.sizeBytes());

@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The locks that programs have. What is new is noted before what it replaces goes; the request that
- * was under way comes again, and ends that. Thread-safe.
+ * The file locks that applications hold. A new lock is recorded before the locks that it replaces
+ * are removed. After a crash in between, the resent request completes the update. Thread-safe.
  *
  * <pre>
  *   | 2 | inode | owner | handle | start | end | pid | 1: exclusive, 2: by flock(2) |
@@ -53,18 +53,18 @@ public final class NotedLocks {
     }
   }
 
-  /** Before the program is told. */
+  /** Records a lock before the application gets the reply. */
   public synchronized void locked(long inode, Lock lock) {
     files.computeIfAbsent(inode, i -> new File());
     change(inode, locks -> locks.put(lock));
   }
 
-  /** Before anybody else can have it. */
+  /** Removes a range before it can be granted to another owner. */
   public synchronized void unlocks(long inode, LockOwner owner, long start, long end) {
     change(inode, locks -> locks.remove(owner, start, end));
   }
 
-  /** Likewise, of all that were set by a handle. */
+  /** Removes all locks set through a handle, before they can be granted to another owner. */
   public synchronized void closes(long inode, long handle) {
     change(inode, locks -> locks.removeOf(handle));
   }
@@ -100,7 +100,7 @@ public final class NotedLocks {
     }
   }
 
-  /** By inode. */
+  /** Returns the locks by inode. */
   public synchronized Map<Long, List<Lock>> all() {
     Map<Long, List<Lock>> all = new HashMap<>();
     files.forEach((inode, file) -> all.put(inode, file.locks().held()));

@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The {@link Memo}s of requests that are not answered. Thread-safe.
+ * Stores the {@link Memo} of each unanswered request. Thread-safe.
  *
  * <pre>
- *   | 3 | request | counts its notes | a | b | c | d |
+ *   | 3 | request | version | a | b | c | d |
  * </pre>
  */
 public final class NotedRequests {
@@ -20,7 +20,8 @@ public final class NotedRequests {
   private final Slots slots;
 
   /**
-   * Of the processes before. Each may have left one more, of a request that it had just answered.
+   * The slots of earlier processes, by request. Each process may have leaked one, for a request
+   * that it had just answered.
    */
   private final Map<Long, Integer> left = new ConcurrentHashMap<>();
 
@@ -37,12 +38,12 @@ public final class NotedRequests {
     return isNewer ? one : other;
   }
 
-  /** {@link Noted#answered} follows. */
+  /** Returns the record of a request. The caller must later call {@link Noted#answered}. */
   public Noted of(long request) {
     return new Noted(request, Optional.ofNullable(left.remove(request)));
   }
 
-  /** That of one request. */
+  /** The record of one request. */
   public final class Noted implements Memo {
     private final long request;
     private final Optional<Memo.Note> before;
@@ -82,7 +83,7 @@ public final class NotedRequests {
       }
     }
 
-    /** The kernel has the reply. */
+    /** Frees the record once the kernel has the reply. */
     public synchronized void answered() {
       isAnswered = true;
       slot.ifPresent(slots::remove);

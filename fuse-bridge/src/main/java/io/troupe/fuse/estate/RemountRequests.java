@@ -57,7 +57,7 @@ public final class RemountRequests {
     return outcome.getNow(PENDING);
   }
 
-  /** False for the mount of an earlier version. */
+  /** Returns false if an older release serves the mount. */
   public static boolean areSupportedBy(Path mount) {
     try {
       return !Server.attribute(mount, ATTRIBUTE + "probe").isEmpty();
@@ -67,8 +67,8 @@ public final class RemountRequests {
   }
 
   /**
-   * Has that server replaced, and returns the error message if that fails. The mount limits the
-   * wait.
+   * Asks the mount to replace that process, and returns the error message if that fails. The mount
+   * enforces the timeout.
    */
   public static Optional<String> send(Path mount, Server server)
       throws IOException, InterruptedException {

@@ -8,12 +8,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
 
 /**
- * The process that serves a mount which outlives it.
+ * Identifies the process that currently serves a supervised mount.
  *
- * @param namespace in which it has that number
+ * @param namespace the PID namespace in which the id is valid
  */
 public record Server(long pid, String namespace) {
-  /** The extended attribute by which any inode of the mount tells it, without {@code user.}. */
+  /** The extended attribute, without {@code user.}, that exposes this value on every inode. */
   public static final String ATTRIBUTE = "troupe.server";
 
   public static Server ofThisProcess() {
@@ -22,14 +22,14 @@ public record Server(long pid, String namespace) {
           ProcessHandle.current().pid(),
           Files.readSymbolicLink(Path.of("/proc/self/ns/pid")).toString());
     } catch (IOException e) {
-      return new Server(ProcessHandle.current().pid(), "none"); // a kernel that has but one
+      return new Server(ProcessHandle.current().pid(), "none"); // the kernel has no PID namespaces
     }
   }
 
   /**
-   * Asks a mount; waits while one process takes over from another.
+   * Queries a mount. Blocks during a takeover.
    *
-   * @throws IOException also where the mount ends with its process
+   * @throws IOException if the query fails or the mount cannot outlive its process
    */
   public static Server of(Path mount) throws IOException {
     String[] words = attribute(mount, ATTRIBUTE).split(" ", 2);

@@ -15,12 +15,12 @@ import java.util.stream.IntStream;
 
 /**
  * Records of 64 bytes in memory that outlives the process, which may die between any two stores.
- * The first word of a slot says its kind, and is written last; 0 is free. Thread-safe, where each
- * slot has one writer at a time.
+ * The first word of a slot is its kind, and is written last; 0 means free. Thread-safe if each slot
+ * has one writer at a time.
  *
  * <pre>
- *   0        8              16                       8192
- *   | format | slots in use | header of the Estate … | slot 0 | slot 1 | …
+ *   0        8              16                  8192
+ *   | format | slots in use | handover header … | slot 0 | slot 1 | …
  * </pre>
  */
 final class Slots {
@@ -29,7 +29,7 @@ final class Slots {
   private static final int FIRST = 8192;
   private static final int SLOT_BYTES = 64;
 
-  /** Memory is used as far as it was ever needed. */
+  /** Only the slots up to the high-water mark consume memory. */
   private static final int MOST = 1 << 24;
 
   static final long BYTES = FIRST + (long) MOST * SLOT_BYTES;
@@ -69,7 +69,7 @@ final class Slots {
     return TimeUnit.NANOSECONDS.convert(Duration.ofSeconds(time.seconds(), time.nanos()));
   }
 
-  /** Behind all stores before it. */
+  /** Stores a word with release semantics, so that it is ordered after all earlier stores. */
   void set(int slot, int word, long value) {
     WORD.setRelease(memory, at(slot, word), value);
   }
@@ -78,7 +78,7 @@ final class Slots {
     return taken.stream().filter(slot -> kind(slot) == kind).boxed().toList();
   }
 
-  /** Words that are not given are 0. */
+  /** Allocates and fills a slot. Omitted words are 0. */
   synchronized int add(long kind, long... words) {
     int slot = taken.nextClearBit(0);
     if (slot == MOST) {

@@ -43,7 +43,7 @@ public record Standby(MemoryFile handover, String inherited, String request) {
     return handover.fd() + " " + inherited + " " + request;
   }
 
-  /** Fails if this version cannot read the estate. */
+  /** Returns the mount point. Fails if this release cannot read the handover state. */
   public Path mountPoint() throws IOException {
     return Inheritance.mountPoint(Integer.parseInt(inherited.split(",", 2)[0]));
   }

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How to start the next process of a mount.
+ * Describes how to start the next process of a mount.
  *
- * @param variables are added to the environment of this process
- * @param files the next process inherits them after a crash
- * @param limit for the process to start, connect and take over
+ * @param variables additions to the environment of this process
+ * @param files files that the next process inherits after a crash
+ * @param limit time for the process to start, connect and take over
  */
 public record Successor(
     List<String> command, Map<String, String> variables, List<MemoryFile> files, Duration limit) {

@@ -21,7 +21,10 @@ final class WaitingChild implements AutoCloseable {
     giveInputToThread();
   }
 
-  /** The descriptors of a dead process stay open while one of its threads waits in the kernel. */
+  /**
+   * Moves the pipe to a thread with a private descriptor table. The shared descriptors of a dead
+   * process stay open while one of its threads waits in the kernel.
+   */
   private void giveInputToThread() {
     AtomicBoolean isAlone = new AtomicBoolean();
     Semaphore tried = new Semaphore(0);
@@ -33,7 +36,7 @@ final class WaitingChild implements AutoCloseable {
               try {
                 isAlone.set(Children.keepAlone(child.input()));
               } catch (IOException e) {
-                isAlone.set(false); // it serves as well as one of the process, nearly always
+                isAlone.set(false); // a shared descriptor nearly always works too
               } finally {
                 tried.release();
               }

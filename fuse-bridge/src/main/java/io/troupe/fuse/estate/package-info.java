@@ -1,8 +1,8 @@
 /**
- * How a mount outlives its process. A {@link io.troupe.fuse.estate.Keeper} has the descriptors of
- * the mount open, too, and becomes its next process; what that has to know lies in memory that both
- * have, the {@link io.troupe.fuse.estate.Estate}. Everything is noted there before the kernel is
- * answered, and the kernel sends again what was not.
+ * Lets a mount outlive its process. A {@link io.troupe.fuse.estate.Keeper} also holds the mount's
+ * descriptors, and starts the next process. That process reads the {@link
+ * io.troupe.fuse.estate.Estate} from shared memory. Each change is recorded there before the reply
+ * to the kernel, and the kernel resends unanswered requests.
  */
 @NullMarked
 package io.troupe.fuse.estate;

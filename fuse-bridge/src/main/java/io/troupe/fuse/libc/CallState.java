@@ -8,13 +8,13 @@ import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 
 /**
- * Where a call leaves {@code errno}. One per caller that may run at the same time as another; the
- * memory is the caller's.
+ * Captures the {@code errno} of a native call. Each concurrent caller needs its own, and owns the
+ * memory.
  */
 public final class CallState {
   static final StructLayout LAYOUT = Linker.Option.captureStateLayout();
 
-  /** Room that {@link #in} needs. */
+  /** The segment size that {@link #in} needs. */
   public static final long BYTES = LAYOUT.byteSize();
 
   private static final long ERRNO = LAYOUT.byteOffset(PathElement.groupElement("errno"));

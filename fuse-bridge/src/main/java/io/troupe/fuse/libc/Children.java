@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Starts a program with descriptors of this process, which the class library cannot. */
+/** Starts child processes that inherit descriptors of this process, which the JDK cannot do. */
 public final class Children {
   private static final int CLOEXEC = 02000000;
   private static final int MFD_CLOEXEC = 1;
@@ -25,11 +25,11 @@ public final class Children {
 
   private static final Path OPEN = Path.of("/proc/self/fd");
 
-  /** Also where an upgrade has replaced them. */
+  /** Also matches files that an upgrade has replaced. */
   private static final Pattern CLASSES =
       Pattern.compile(".*(/lib/modules|\\.jar)( \\(deleted\\))?");
 
-  /** So many more may be opened while the others are looked at. */
+  /** Allows for descriptors that are opened while the others are being listed. */
   private static final int MORE = 64;
 
   private static final MethodHandle MEMFD =
@@ -41,15 +41,15 @@ public final class Children {
           "posix_spawn_file_actions_addclose", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
 
   /**
-   * One that runs.
+   * A running child process.
    *
-   * @param input the other end of its standard input
+   * @param input the write end of the pipe to its standard input
    */
   public record Child(int pid, int input) {}
 
   private Children() {}
 
-  /** An empty file in memory that has no name. */
+  /** Creates an empty anonymous file in memory, and returns its descriptor. */
   public static int memory(String label) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       CallState state = CallState.allocate(arena);
@@ -64,9 +64,9 @@ public final class Children {
   }
 
   /**
-   * Starts one that reads from a pipe, and writes where this process does.
+   * Starts a child that reads from a pipe and shares the output of this process.
    *
-   * @param kept it has these under the same numbers, and no others
+   * @param kept the only other descriptors that it inherits, under the same numbers
    */
   public static Child start(
       List<String> command, Map<String, String> environment, List<Integer> kept)
@@ -87,7 +87,7 @@ public final class Children {
                   Helper.duplicate(actions, theirs, 0);
                   for (int fd = 3; fd < end; fd++) {
                     if (kept.contains(fd)) {
-                      Helper.duplicate(actions, fd, fd); // so it stays open in another program
+                      Helper.duplicate(actions, fd, fd); // clears close-on-exec
                     } else {
                       int unused = (int) ACTIONS_CLOSE.invokeExact(actions, fd);
                     }
@@ -114,7 +114,10 @@ public final class Children {
     }
   }
 
-  /** The JVM reads classes on whichever thread needs them first, and crashes where it cannot. */
+  /**
+   * Whether the JVM loads classes from the descriptor. It does so on any thread, and crashes if the
+   * read fails.
+   */
   private static boolean hasClasses(int fd) {
     try {
       Path file = Files.readSymbolicLink(OPEN.resolve(Integer.toString(fd)));
@@ -125,10 +128,11 @@ public final class Children {
   }
 
   /**
-   * The calling thread has that descriptor for itself from now on: it is closed when the thread
-   * ends, whatever becomes of the others. Of these it keeps only what classes are read from.
+   * Gives the calling thread a private descriptor table, so that its copy of the descriptor is
+   * closed when it ends, regardless of other threads. Apart from the standard streams, it keeps
+   * only the descriptors needed to load classes.
    *
-   * @return false where it stays one of the process
+   * @return false if the table remains shared with the process
    */
   public static boolean keepAlone(int fd) throws IOException {
     List<Integer> open = open();
@@ -149,7 +153,7 @@ public final class Children {
     return true;
   }
 
-  /** Reaps it if it has exited. After that, its process id must not be used. */
+  /** Reaps the child if it has exited. After that, its process id must not be used. */
   public static boolean reap(Child child) {
     try (Arena arena = Arena.ofConfined()) {
       CallState state = CallState.allocate(arena);
@@ -161,7 +165,7 @@ public final class Children {
     }
   }
 
-  /** Ends it, and waits for that. */
+  /** Kills the child and waits for it to exit. */
   public static void kill(Child child) {
     try (Arena arena = Arena.ofConfined()) {
       CallState state = CallState.allocate(arena);

@@ -35,7 +35,7 @@ public final class Descriptors {
     return open(path, O_RDWR | O_CLOEXEC);
   }
 
-  /** A descriptor that stands for the path without giving access to what is there. */
+  /** Opens with O_PATH, which refers to the file without giving access to it. */
   public static int openPath(String path) {
     return open(path, O_PATH | O_CLOEXEC);
   }
@@ -61,8 +61,8 @@ public final class Descriptors {
   }
 
   /**
-   * Puts {@code /dev/null} in a descriptor's place: its number stays taken, and what it stood for
-   * is closed when no call uses it any more.
+   * Redirects a descriptor to {@code /dev/null}. Its number stays allocated, and the original file
+   * is closed once no call uses it.
    */
   public static int replaceByNull(int fd) {
     int nothing = openReadWrite("/dev/null");
@@ -80,7 +80,7 @@ public final class Descriptors {
     }
   }
 
-  /** Waits for data. */
+  /** Blocks until data is available. */
   public static long read(int fd, long address, long length, CallState state) {
     try {
       long n = (long) READ.invokeExact(state.memory(), fd, address, length);

@@ -15,20 +15,20 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Runs a program that hands a file descriptor back over a socket, as {@code fusermount3} does. The
- * class library cannot pass descriptors to a process, and forking a JVM is not sound;
- * posix_spawn(3) is.
+ * Runs a program that passes a file descriptor back over a socket, as {@code fusermount3} does.
+ * Uses posix_spawn(3), because the JDK cannot pass descriptors to a child, and forking a JVM is
+ * unsafe.
  */
 public final class Helper {
-  /** Number of the socket in the program. */
+  /** The socket's descriptor number in the child. */
   public static final int SOCKET = 3;
 
   /**
-   * How it ended.
+   * The result of a run.
    *
-   * @param descriptor what it handed over, or -1
-   * @param exitCode -1 if it did not end by itself
-   * @param errors what it wrote to its standard error
+   * @param descriptor the received descriptor, or -1
+   * @param exitCode -1 if the program was killed
+   * @param errors its standard error output
    */
   public record Outcome(int descriptor, int exitCode, String errors) {}
 
@@ -83,11 +83,11 @@ public final class Helper {
   private Helper() {}
 
   /**
-   * Runs it to its end, or kills it.
+   * Runs a program until it exits, or kills it after a timeout.
    *
    * @param command the program, searched in PATH, and its arguments
    * @param environment {@code NAME=value}
-   * @param limit for how long it may take to hand the descriptor over
+   * @param limit the timeout for receiving the descriptor
    * @throws IOException if it cannot be started
    */
   public static Outcome run(List<String> command, List<String> environment, Duration limit)
@@ -131,7 +131,7 @@ public final class Helper {
     }
   }
 
-  /** Says what becomes of descriptors in a new process. */
+  /** Sets up the descriptors of a new process. */
   interface FileActions {
     void addTo(MemorySegment actions) throws Throwable;
   }

@@ -8,9 +8,12 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.invoke.MethodHandle;
 
-/** mount(2), umount2(2), statfs(2) and who we are. Failures are returned as {@code -errno}. */
+/**
+ * Calls mount(2), umount2(2), statfs(2), geteuid(2) and getegid(2). Failures are returned as {@code
+ * -errno}.
+ */
 public final class Mounts {
-  /** Take the mount out of the tree at once, end it when the last user is gone. */
+  /** Lazy unmount: detaches the mount at once, and ends it when it is no longer busy. */
   public static final int MNT_DETACH = 2;
 
   // struct statfs is 120 bytes on 64-bit Linux; its content does not matter here.
@@ -61,7 +64,7 @@ public final class Mounts {
     }
   }
 
-  /** Asks the file system at the path for a sign of life. */
+  /** Checks with statfs(2) that the file system at the path responds. */
   public static int probe(String path) {
     try (Arena arena = Arena.ofConfined()) {
       CallState state = CallState.allocate(arena);
@@ -75,7 +78,7 @@ public final class Mounts {
     }
   }
 
-  /** The same for the file system that a descriptor is in. */
+  /** Checks with fstatfs(2) that the descriptor's file system responds. */
   public static int probe(int fd) {
     try (Arena arena = Arena.ofConfined()) {
       CallState state = CallState.allocate(arena);

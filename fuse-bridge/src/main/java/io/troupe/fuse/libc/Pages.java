@@ -9,12 +9,11 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Memory that becomes real page by page as it is touched. What {@link Arena#allocate} gives is
- * filled with zeros at once, so that a pool of large buffers would cost all of its size from the
- * start.
+ * Allocates memory that is committed page by page on first access. {@link Arena#allocate} zeroes
+ * its memory eagerly, so a pool of large buffers would cost its full size from the start.
  */
 public final class Pages {
-  /** The smallest that there are; memory is laid out by it. */
+  /** The smallest page size, which buffer layouts are based on. */
   public static final int PAGE_BYTES = 4096;
 
   private static final int SC_PAGESIZE = 30;
@@ -42,7 +41,7 @@ public final class Pages {
 
   private Pages() {}
 
-  /** The kernel's own: 16 or 64 KiB on some machines. */
+  /** Returns the kernel's page size, which is 16 or 64 KiB on some machines. */
   public static int ofKernel() {
     try {
       return (int) (long) SYSCONF.invokeExact(SC_PAGESIZE);
@@ -52,8 +51,8 @@ public final class Pages {
   }
 
   /**
-   * Zeroed, page aligned memory that is given back when the arena closes. Throws {@link
-   * OutOfMemoryError} if the kernel has none.
+   * Maps zeroed, page-aligned memory that is freed when the arena closes. Throws {@link
+   * OutOfMemoryError} if mmap fails.
    */
   @SuppressWarnings("restricted") // The size is the one that mmap was asked for.
   public static MemorySegment map(long bytes, Arena arena) {

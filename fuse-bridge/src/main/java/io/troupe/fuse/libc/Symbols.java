@@ -6,7 +6,7 @@ import java.lang.foreign.SymbolLookup;
 import java.lang.invoke.MethodHandle;
 
 /** Finds functions of libc. */
-@SuppressWarnings("restricted") // Descriptors are checked against the prototypes of the manual.
+@SuppressWarnings("restricted") // the function descriptors match the prototypes in the man pages
 final class Symbols {
   private static final Linker LINKER = Linker.nativeLinker();
   private static final SymbolLookup LIBC = LINKER.defaultLookup();
@@ -31,9 +31,7 @@ final class Symbols {
         Linker.Option.firstVariadicArg(fixed));
   }
 
-  /**
-   * A downcall itself throws nothing; what arrives here is a fault of the JVM or a wrong handle.
-   */
+  /** Wraps a throwable from a downcall, which can only mean a JVM fault or a wrong handle. */
   static AssertionError unexpected(Throwable t) {
     return new AssertionError("downcall failed", t);
   }

@@ -1,8 +1,8 @@
 /**
- * The system calls of the bridge, through the foreign function interface: the one place of this
- * module that knows native layouts of libc. Addresses are passed as {@code long}, errors come back
- * as {@code -errno}; nothing here allocates where a request passes. Calls that may wait are plain
- * downcalls, never critical ones: a critical call would hold up every safepoint while it waits.
+ * System calls through the foreign function interface. No other package of this module knows libc's
+ * struct layouts. Addresses are passed as {@code long}, errors are returned as {@code -errno}, and
+ * nothing allocates on the request path. Calls that may block are plain downcalls, because a
+ * critical downcall would delay every safepoint.
  */
 @NullMarked
 package io.troupe.fuse.libc;

@@ -9,7 +9,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A place out of sight for a mount that gets a second root: see {@link Roots}. */
+/** A temporary mount point, from which the second root is bind-mounted. See {@link Roots}. */
 public final class Backstage implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Backstage.class);
   private static final long MS_BIND = 4096;
@@ -20,14 +20,14 @@ public final class Backstage implements AutoCloseable {
     this.path = path;
   }
 
-  /** Empty where this process may not bind, or has no directory for it. */
+  /** Returns empty if this process may not bind-mount, or has no suitable temporary directory. */
   public static Optional<Backstage> ifPossible(Mounter mounter, Path target) {
     if (!(mounter instanceof KernelMounter)) {
       return Optional.empty();
     }
     try {
       Backstage stage = new Backstage(Files.createTempDirectory("troupe-mount-").toRealPath());
-      if (!stage.path.startsWith(target) // which would cover it
+      if (!stage.path.startsWith(target) // the mount would hide it
           && bind(stage.path, stage.path) == 0
           && Mounts.unmount(stage.path.toString(), Mounts.MNT_DETACH) == 0) {
         return Optional.of(stage);
@@ -47,7 +47,10 @@ public final class Backstage implements AutoCloseable {
     return path;
   }
 
-  /** What is mounted here, and served, is there instead. */
+  /**
+   * Bind-mounts the second root on the directory, and removes the staging mount. The mount must
+   * already be serving requests.
+   */
   public void moveTo(Path directory) throws IOException {
     int r = bind(path.resolve(Roots.SECOND_NAME), directory);
     if (r < 0) {
@@ -56,7 +59,7 @@ public final class Backstage implements AutoCloseable {
     close();
   }
 
-  /** A mount that is not shown ends with this. */
+  /** Removes the staging mount, which ends the connection unless it has been moved. */
   @Override
   public void close() throws IOException {
     int unused = Mounts.unmount(path.toString(), Mounts.MNT_DETACH);

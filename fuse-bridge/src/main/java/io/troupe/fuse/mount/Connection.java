@@ -7,14 +7,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A mounted connection as sysfs shows it.
+ * A mounted FUSE connection, as sysfs identifies it.
  *
- * @param minor of the mount's device number
+ * @param minor the minor device number of the mount
  */
 public record Connection(int minor) {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
-  /** Of the mount at the directory, which must be mounted. */
+  /** Returns the connection mounted on the directory, which must be a mount point. */
   public static Connection of(Path directory) throws IOException {
     return new Connection(
         MountInfo.read()
@@ -23,7 +23,7 @@ public record Connection(int minor) {
             .minor());
   }
 
-  /** True while this connection is what one sees at the directory. */
+  /** Whether this connection is the topmost mount on the directory. */
   public boolean isMountedOn(Path directory) throws IOException {
     return MountInfo.read()
         .at(directory)
@@ -32,9 +32,8 @@ public record Connection(int minor) {
   }
 
   /**
-   * Sets how far the kernel reads ahead of a sequential reader. INIT can only lower the kernel's
-   * 128 KiB, and cold reads need more of them under way than one. Needs root; without it the
-   * default stays.
+   * Sets the kernel's read-ahead. INIT can only lower the default of 128 KiB, but cold reads need
+   * several such requests in flight. Requires root; otherwise the default stays.
    *
    * @return whether it was set
    */

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * {@code fusermount3}, which mounts for users and hands the descriptor of the connection back over
- * the socket that {@code _FUSE_COMMFD} names.
+ * Mounts for unprivileged users with {@code fusermount3}, which passes the connection's descriptor
+ * back over the socket that {@code _FUSE_COMMFD} names.
  */
 final class HelperMounter implements Mounter {
   private static final String PROGRAM = "fusermount3";

@@ -5,7 +5,7 @@ import io.troupe.fuse.transport.DeviceChannel;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** mount(2) and umount2(2), which root may call. */
+/** Mounts with mount(2) and umount2(2), which requires root. */
 final class KernelMounter implements Mounter {
   private static final int EPERM = 1;
   private static final int EBUSY = 16;

@@ -2,7 +2,7 @@ package io.troupe.fuse.mount;
 
 import java.io.IOException;
 
-/** A mount that did not come about; the message names the directory, the cause and what helps. */
+/** Signals that mounting has failed. The message gives the directory, the cause and the remedy. */
 public final class MountException extends IOException {
   private static final long serialVersionUID = 1L;
 

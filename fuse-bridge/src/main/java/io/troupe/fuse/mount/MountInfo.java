@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What is mounted where, from {@code /proc/self/mountinfo}, see proc_pid_mountinfo(5). Reading it
- * asks no file system anything, so it works beside mounts that are dead.
+ * The mount table from {@code /proc/self/mountinfo}; see proc_pid_mountinfo(5). Reading it accesses
+ * no mounted file system, so dead mounts do not affect it.
  */
 public record MountInfo(List<Entry> entries) {
   /**
    * One mount.
    *
-   * @param minor of the device; names the FUSE connection in sysfs
+   * @param minor the minor device number, which names the FUSE connection in sysfs
    */
   public record Entry(int minor, String directory, String type, String source) {}
 
@@ -45,14 +45,14 @@ public record MountInfo(List<Entry> entries) {
     return new MountInfo(List.copyOf(entries));
   }
 
-  /** The mount that one sees at the directory: of several the last. */
+  /** Returns the topmost mount on the directory. */
   public Optional<Entry> at(Path directory) {
     return entries.stream()
         .filter(e -> e.directory().equals(directory.toString()))
         .reduce((earlier, later) -> later);
   }
 
-  /** Space, tab, newline and backslash stand as octal escapes; the rest is UTF-8. */
+  /** Decodes a UTF-8 field in which space, tab, newline and backslash are octal escapes. */
   private static String unescape(String field) {
     byte[] bytes = new byte[field.length()];
     int n = 0;

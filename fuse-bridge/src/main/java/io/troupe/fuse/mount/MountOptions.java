@@ -4,11 +4,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How a volume is mounted. The kernel always checks permissions itself (default_permissions).
+ * The options for mounting a volume. The kernel always checks permissions itself
+ * (default_permissions).
  *
- * @param source what the table of mounts shows for it
- * @param allowOther other users than the one who mounts may use it; empty: if root mounts
- * @param restrictions set-user-id bits and device nodes never work where others than root mount
+ * @param source the source shown in the mount table
+ * @param allowOther whether other users may access the mount; if empty, only when root mounts
+ * @param restrictions the mount flags; nosuid and nodev always apply unless root mounts
  */
 public record MountOptions(
     String source, Optional<Boolean> allowOther, Set<Restriction> restrictions) {

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /** Makes sure that a directory can be mounted on. */
 public final class MountPoint {
-  /** Of our mounts, as the kernel shows it. */
+  /** The file system type of Troupe mounts in the mount table. */
   public static final String TYPE = "fuse.troupe";
 
   private static final int ENOTCONN = 107;
@@ -22,11 +22,10 @@ public final class MountPoint {
   private MountPoint() {}
 
   /**
-   * The directory without symbolic links, ready to be mounted on. It need not be empty: what is in
-   * it is hidden until the volume is unmounted. A mount of ours whose server has died is detached
-   * first.
+   * Validates a mount point and returns its real path. It need not be empty: the mount hides its
+   * contents. A stale Troupe mount is detached first.
    *
-   * @throws MountException if it is missing, no directory, or a live volume is mounted there
+   * @throws MountException if it is missing or not a directory, or a live volume is mounted there
    */
   public static Path prepare(Path directory, Mounter mounter) throws IOException {
     Path path = withoutLinks(directory);
@@ -59,7 +58,9 @@ public final class MountPoint {
     return path;
   }
 
-  /** Resolves the parent alone where a dead mount does not let itself be resolved. */
+  /**
+   * Resolves symbolic links; only those of the parent if a dead mount makes the path inaccessible.
+   */
   private static Path withoutLinks(Path directory) throws IOException {
     Path absolute = directory.toAbsolutePath().normalize();
     try {

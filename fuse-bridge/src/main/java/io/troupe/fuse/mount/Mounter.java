@@ -5,30 +5,30 @@ import io.troupe.fuse.transport.DeviceChannel;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A way to mount and unmount. */
+/** Mounts and unmounts FUSE file systems. */
 public interface Mounter {
-  /** The one for this user. */
+  /** Returns the implementation that the current user may use. */
   static Mounter ofThisUser() {
     return Mounts.effectiveUser() == 0 ? new KernelMounter() : new HelperMounter();
   }
 
   /**
-   * Mounts; requests wait in the channel from then on, INIT first.
+   * Mounts. The kernel then queues requests on the returned channel, starting with INIT.
    *
-   * @throws MountException with the cause in words
+   * @throws MountException with a description of the cause
    */
   DeviceChannel mount(Path directory, MountOptions options) throws IOException;
 
   /**
    * Unmounts.
    *
-   * @param detach take it away from the tree even if it is in use, end it when that ends
+   * @param detach whether to unmount lazily, even if the mount is busy
    * @throws BusyException if it is in use
    * @throws IOException if it cannot be unmounted
    */
   void unmount(Path directory, boolean detach) throws IOException;
 
-  /** Somebody has a file open or works in the directory. */
+  /** Signals that a process has an open file or its working directory in the mount. */
   final class BusyException extends IOException {
     private static final long serialVersionUID = 1L;
 

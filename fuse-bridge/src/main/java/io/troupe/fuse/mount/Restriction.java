@@ -2,13 +2,13 @@ package io.troupe.fuse.mount;
 
 import java.util.Set;
 
-/** What the kernel does not let anybody do in a mount, see mount(8). */
+/** A flag that restricts the use of a mount; see mount(8). */
 public enum Restriction {
   READ_ONLY("ro", 1),
   NO_SETUID("nosuid", 2),
   NO_DEVICES("nodev", 4),
   NO_PROGRAMS("noexec", 8),
-  /** That reading sets access times; the kernel leaves those to the server. */
+  /** Reads do not update access times. The kernel leaves these updates to the FUSE server. */
   NO_ACCESS_TIMES("noatime", 1024);
 
   private final String option;
@@ -25,7 +25,7 @@ public enum Restriction {
     return all.stream().mapToLong(r -> r.flag).sum();
   }
 
-  /** As mount(8) and fusermount3 take it. */
+  /** Returns the option name for mount(8) and fusermount3. */
   String option() {
     return option;
   }

@@ -1,7 +1,7 @@
 /**
- * Mounting and unmounting: with the system call as root, with the set-user-id program {@code
- * fusermount3} of libfuse for others; what is mounted where, mounts whose server has died, and the
- * knobs of a mounted connection in sysfs. Start with {@link io.troupe.fuse.mount.Mounter}.
+ * Mounts and unmounts: with the system call as root, and with libfuse's setuid program {@code
+ * fusermount3} for other users. Also reads the mount table, detaches stale mounts, and tunes a
+ * connection through sysfs. Start with {@link io.troupe.fuse.mount.Mounter}.
  */
 @NullMarked
 package io.troupe.fuse.mount;

@@ -16,10 +16,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /**
- * Sets access times as {@code relatime} of mount(8) promises: when something is read for the first
- * time since it was changed, or for a day. Nobody waits for that. What is read within the same
- * second goes to the MRC together; of a scan through a whole tree {@link #AT_ONCE} a second are
- * noted, and the rest when they are read again. Who asks meanwhile is told the new time.
+ * Updates access times asynchronously, with the {@code relatime} semantics of mount(8): on the
+ * first read after a change, or after a day. Updates are batched for up to a second. A scan updates
+ * at most {@link #AT_ONCE} inodes per batch, and the others when they are read again. Replies show
+ * pending access times.
  *
  * <p>Thread-safe.
  */
@@ -27,7 +27,10 @@ final class AccessTimes {
   static final int AT_ONCE = 64;
   private static final long DAY_SECONDS = Duration.ofDays(1).toSeconds();
 
-  /** No read comes behind a change that lies ahead: that must not cost a commit at each open. */
+  /**
+   * Minimum interval between updates if mtime or ctime is in the future, when each open would
+   * otherwise cost a commit.
+   */
   private static final long AHEAD_SECONDS = 60;
 
   private record Sent(AttributeChange change, CompletableFuture<Void> answered) {}
@@ -41,17 +44,17 @@ final class AccessTimes {
   /** Sent, and not answered yet. */
   private final Map<Long, Sent> sent = new HashMap<>();
 
-  /** Whether there is anything in either: most replies need not look. */
+  /** Whether any update is queued or in flight. Lets most replies skip the lock. */
   private volatile boolean isKnowing;
 
-  /** They will be sent within a second. */
+  /** Whether a task will send the queued updates within a second. */
   private boolean sending;
 
   /**
-   * Makes one.
+   * Creates an updater.
    *
-   * @param later runs what it is given a second later
-   * @param wanted false: reading sets none
+   * @param later runs each task after a delay of up to a second
+   * @param wanted if false, reads do not update access times
    */
   AccessTimes(InodeFileSystem fs, InstantSource clock, Executor later, boolean wanted) {
     this.fs = fs;
@@ -61,9 +64,9 @@ final class AccessTimes {
   }
 
   /**
-   * Something is read that has these attributes, as far as they are known.
+   * Records a read of an inode, given its last known attributes.
    *
-   * @return whether it has another access time from now on
+   * @return whether its access time has changed
    */
   boolean read(Attributes a) {
     FileTime now = FileTime.of(clock.instant());
@@ -86,7 +89,7 @@ final class AccessTimes {
     return true;
   }
 
-  /** The attributes with an access time that the MRC has not told yet. */
+  /** Returns the attributes with any access time that the MRC has not confirmed yet. */
   Attributes toldOf(Attributes a) {
     if (!isKnowing) {
       return a;
@@ -103,7 +106,7 @@ final class AccessTimes {
         : a;
   }
 
-  /** Under the monitor, when something went. */
+  /** Called under the monitor after an update has been removed. */
   private void look() {
     isKnowing = !waiting.isEmpty() || !sent.isEmpty();
   }
@@ -125,7 +128,7 @@ final class AccessTimes {
   }
 
   /**
-   * A program is about to set the time itself, which replaces the pending update.
+   * Discards the queued update, because a program is about to set the access time itself.
    *
    * @return completes when no earlier update can overwrite that time any more
    */
@@ -136,7 +139,7 @@ final class AccessTimes {
     return underWay == null ? CompletableFuture.completedFuture(null) : underWay.answered();
   }
 
-  /** Those that are still to be set are not. */
+  /** Discards the updates that have not been sent. */
   synchronized void end() {
     waiting.clear();
   }

@@ -10,7 +10,7 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.fuse.protocol.Strings;
 import io.troupe.fuse.transport.Request;
 
-/** Takes out of requests what many operations have. */
+/** Decodes the request arguments and mode bits that many operations share. */
 final class Arguments {
   private static final int ALL_PERMISSIONS = 0777;
   private static final int SETUID = 04000;
@@ -21,9 +21,9 @@ final class Arguments {
   private Arguments() {}
 
   /**
-   * The name at an offset behind the request's header.
+   * Reads the name at an offset in the request body.
    *
-   * @throws FsException ENAMETOOLONG; the kernel itself lets 1024 bytes pass
+   * @throws FsException ENAMETOOLONG; the kernel itself allows 1024 bytes
    */
   static Name name(Request r, int offset) {
     byte[] bytes = Strings.read(r.memory(), r.body() + offset, r.end());
@@ -33,7 +33,7 @@ final class Arguments {
     return Name.of(bytes);
   }
 
-  /** The name behind that one. */
+  /** Reads the name that follows the first. */
   static Name secondName(Request r, int offset, Name first) {
     return name(r, offset + first.length() + 1);
   }
@@ -42,7 +42,7 @@ final class Arguments {
     return new Caller(r.uid(), r.gid());
   }
 
-  /** Who makes something with that mode. */
+  /** Returns the caller of a create, with the permission bits that its umask removes. */
   static Caller maker(Request r, int mode, int umask) {
     return new Caller(r.uid(), r.gid(), mode & umask & ALL_PERMISSIONS);
   }
@@ -51,7 +51,7 @@ final class Arguments {
     return mode & FileType.PERMISSION_MASK;
   }
 
-  /** Without set-user-id, and without set-group-id where the group may execute; files alone. */
+  /** Clears setuid, and setgid if the group may execute. Directories are unaffected. */
   static int withoutPrivileges(int mode) {
     if ((mode & FileType.MASK) == FileType.DIRECTORY.bits()) {
       return mode;
@@ -64,7 +64,7 @@ final class Arguments {
     return setGidToo ? without & ~SETGID : without;
   }
 
-  /** A file with set-group-id that its group may not execute. */
+  /** Whether the mode is that of a regular setgid file that its group may not execute. */
   static boolean hasSetGidAlone(int mode) {
     return (mode & FileType.MASK) == FileType.REGULAR.bits()
         && (mode & (SETGID | GROUP_EXECUTE)) == SETGID;
@@ -74,7 +74,7 @@ final class Arguments {
     return (a.mode() & SETGID) != 0;
   }
 
-  /** Of a directory, too. */
+  /** Returns a change that clears setgid, even on a directory. */
   static AttributeChange withoutSetGid(Attributes a) {
     return AttributeChange.NONE.withMode(permissions(a.mode() & ~SETGID));
   }

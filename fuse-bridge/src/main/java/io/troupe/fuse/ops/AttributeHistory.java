@@ -7,11 +7,11 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers, for the inodes seen last, which attributes the kernel was given. A file that another
- * client has changed since is then opened with its new size, and not with the one that the kernel
- * may use for a second more. (The reply to OPEN has no room for attributes.)
+ * Remembers the attributes last reported to the kernel for recently used inodes. A file that
+ * another client has changed can then be opened with its new size, although the kernel's cached
+ * size is valid for up to another second. (An OPEN reply carries no attributes.)
  *
- * <p>Inodes share slots: what is lost costs one needless notification.
+ * <p>The cache is direct-mapped. An eviction costs one needless notification.
  */
 final class AttributeHistory {
   private static final int SLOTS = 1 << 14;
@@ -38,7 +38,7 @@ final class AttributeHistory {
     slots.setRelease(slot(a.inode()), a);
   }
 
-  /** The kernel itself counts on how far its writes reach. */
+  /** Extends the recorded size after a write, as the kernel does with its own. */
   void written(long inode, long endOffset) {
     int slot = slot(inode);
     Attributes a = slots.getAcquire(slot);
@@ -48,9 +48,10 @@ final class AttributeHistory {
   }
 
   /**
-   * A write took privileges away; whether the kernel still counts on any.
+   * Records that a write has cleared setuid and setgid. Returns whether the kernel's cached mode is
+   * now stale.
    *
-   * @param setGidToo whatever the group may
+   * @param setGidToo whether to clear setgid even without group execute permission
    */
   boolean withoutPrivileges(long inode, boolean setGidToo) {
     int slot = slot(inode);
@@ -62,13 +63,13 @@ final class AttributeHistory {
     return without != a.mode() && slots.compareAndSet(slot, a, a.withMode(without));
   }
 
-  /** What was given last; empty for what is not remembered. */
+  /** Returns the attributes last reported, or empty on a cache miss. */
   Optional<Attributes> last(long inode) {
     Attributes a = slots.getAcquire(slot(inode));
     return a != null && a.inode() == inode ? Optional.of(a) : Optional.empty();
   }
 
-  /** Whether size and times are those given last. False for what is not remembered. */
+  /** Whether size, mtime and ctime are as last reported. False on a cache miss. */
   boolean isWhatWasGiven(Attributes a) {
     Attributes given = slots.getAcquire(slot(a.inode()));
     return given != null

@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the operations of a mount note for its next process, and take from the one before. It does
- * nothing where there will be none. Thread-safe.
+ * Records the effects of FUSE operations in the handover state, and restores those of the previous
+ * process. Records nothing if the mount ends with its process. Thread-safe.
  */
 final class Bequest {
   private static final Logger LOG = LoggerFactory.getLogger(Bequest.class);
@@ -39,14 +39,17 @@ final class Bequest {
   private volatile Optional<Kept> kept = Optional.empty();
   private volatile Optional<RemountRequests> remounts = Optional.empty();
 
-  /** Handles of the process before, by the request that it may not have answered any more. */
+  /**
+   * The previous process's handles, by the request that opened them, whose reply may not have been
+   * sent.
+   */
   private final Map<Long, Succession.Inherited> byRequest = new ConcurrentHashMap<>();
 
   Bequest(InodeFileSystem fs) {
     this.fs = fs;
   }
 
-  /** Before the first request. */
+  /** Starts recording. Must be called before the first request. */
   void begin(Estate estate) {
     fs.succession().orElseThrow().logUnsyncedIn(estate.unsynced(), List.of());
     keep(estate);
@@ -59,7 +62,9 @@ final class Bequest {
     kept = Optional.of(new Kept(estate, client));
   }
 
-  /** The same behind another process; returns the handles that the kernel has. */
+  /**
+   * Restores the previous process's state and starts recording. Returns the kernel's open handles.
+   */
   List<NotedHandles.Handle> takeOver(Estate estate) throws InterruptedException {
     List<NotedHandles.Handle> handles = estate.handles().all();
     List<Succession.Inherited> files = handles.stream().map(NotedHandles.Handle::file).toList();
@@ -76,7 +81,10 @@ final class Bequest {
     return handles;
   }
 
-  /** Has a request carried out; once, where that matters, however often it comes. */
+  /**
+   * Runs a request. A non-idempotent request takes effect once, however often the kernel resends
+   * it.
+   */
   void handle(Request r, Operation operation) {
     boolean isOnce = isOnce(r);
     if (!isOnce && r.opcode() != Opcode.SETATTR && r.opcode() != Opcode.TMPFILE) {
@@ -114,7 +122,10 @@ final class Bequest {
     };
   }
 
-  /** What the process before has opened for this request: the kernel has never got it. */
+  /**
+   * Removes and returns the handle that the previous process opened for this request, but never
+   * delivered to the kernel.
+   */
   Optional<Succession.Inherited> openedInVain(Request r) {
     return r.isResent() ? Optional.ofNullable(byRequest.remove(r.number())) : Optional.empty();
   }
@@ -131,7 +142,10 @@ final class Bequest {
     kept.ifPresent(k -> k.estate().handles().written(handle, () -> k.client().written(handle)));
   }
 
-  /** Gives a handle back; until that is done the next process has to know of its writes. */
+  /**
+   * Releases a handle. Its record stays until the release completes, because the next process must
+   * know of its writes.
+   */
   CompletionStage<Result<Done>> release(long inode, long handle) {
     kept.ifPresent(k -> k.estate().locks().closes(inode, handle));
     var unused = fs.locks().closed(inode, handle);
@@ -156,7 +170,7 @@ final class Bequest {
         });
   }
 
-  /** Before a lock is asked for: flock(2) gives the one back that it changes. */
+  /** Called before a lock is requested: flock(2) releases the existing lock when it converts it. */
   void locks(long inode, Lock lock) {
     if (lock.owner().flock()) {
       kept.ifPresent(k -> k.estate().locks().unlocks(inode, lock.owner(), 0, Long.MAX_VALUE));

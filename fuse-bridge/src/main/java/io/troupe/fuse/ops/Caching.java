@@ -3,13 +3,13 @@ package io.troupe.fuse.ops;
 import io.troupe.fuse.protocol.Validity;
 
 /**
- * What the kernel may remember, and for how long.
+ * The timeouts and options of the kernel's caches.
  *
- * @param entries names and where they lead
- * @param attributes of inodes
- * @param absentEntries names that are not there
- * @param keepPages across opens, where the content has not changed
- * @param dropChangedPages of open files too, when attributes show a change
+ * @param entries timeout of existing names
+ * @param attributes timeout of attributes
+ * @param absentEntries timeout of missing names
+ * @param keepPages whether to keep the pages of an unchanged file across opens
+ * @param dropChangedPages whether to drop the pages of an open file whose attributes show a change
  */
 public record Caching(
     Validity entries,

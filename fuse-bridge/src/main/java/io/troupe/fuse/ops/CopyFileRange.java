@@ -5,7 +5,10 @@ import io.troupe.fuse.protocol.CopyRangeIn;
 import io.troupe.fuse.protocol.WriteIn;
 import io.troupe.fuse.transport.Request;
 
-/** COPY_FILE_RANGE: by the cluster. After EOPNOTSUPP the kernel reads and writes, this one time. */
+/**
+ * COPY_FILE_RANGE: a server-side copy. After EOPNOTSUPP, the kernel falls back to reads and writes
+ * for that call only.
+ */
 final class CopyFileRange implements Operation {
   private final Session session;
 
@@ -16,7 +19,7 @@ final class CopyFileRange implements Operation {
   @Override
   public void handle(Request r) {
     CopyRangeIn in = CopyRangeIn.read(r.memory(), r.body());
-    // Only a write knows whose privileges it takes away.
+    // Only a WRITE request says whether setuid and setgid must be cleared.
     if (session
         .attributes()
         .last(in.toInode())

@@ -11,7 +11,7 @@ import io.troupe.gateway.succession.Memo;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** CREATE: a regular file, made if it is not there, and opened, in one step. */
+/** CREATE: atomically opens a regular file, creating it if it does not exist. */
 final class Create implements Operation {
   private static final int ROOT = 0;
 
@@ -31,7 +31,7 @@ final class Create implements Operation {
     int umask = CreateIn.umask(r.memory(), r.body());
     int permissions = Arguments.permissions(wanted & ~umask);
     boolean truncates = OpenIn.truncates(flags);
-    // If the key maps the caller to another owner, the owner does not show who has made the file.
+    // If the key maps the caller to another owner, the file's owner does not identify its creator.
     boolean mustBeNew = r.uid() != ROOT && !session.fs().ownsCreatedFiles(r.uid());
     CompletionStage<Result<OpenedFile>> opened =
         session
@@ -53,9 +53,10 @@ final class Create implements Operation {
     if (truncates) {
       opened =
           opened.thenCompose(
-              file -> Memo.NONE.during(() -> truncated(file))); // the create has its memo
+              // the idempotency record belongs to the create
+              file -> Memo.NONE.during(() -> truncated(file)));
     }
-    // A file that is new has the mode that its maker wants, privileges included.
+    // A new file keeps the requested mode, including setuid and setgid.
     if (truncates
         && !OpenIn.isExclusive(flags)
         && CreateIn.killsPrivileges(r.memory(), r.body())
@@ -67,8 +68,8 @@ final class Create implements Operation {
   }
 
   /**
-   * The kernel has found no such name, and takes the file for new: it checks no permission. What
-   * somebody else has made meanwhile it has to look up, and to open like any other.
+   * Fails with ESTALE if another user has created the file meanwhile. The kernel assumes that the
+   * file is new and checks no permissions, so it must look the name up again and open it normally.
    */
   private CompletionStage<Result<OpenedFile>> unlessOfAnother(
       Result<OpenedFile> opened, int caller) {
@@ -86,7 +87,7 @@ final class Create implements Operation {
         : created;
   }
 
-  /** A new file has nothing to cut. */
+  /** Truncates the file unless it is empty, as a new file is. */
   private CompletionStage<Result<OpenedFile>> truncated(Result<OpenedFile> opened) {
     return opened instanceof Result.Ok<OpenedFile>(OpenedFile file)
             && file.attributes().sizeBytes() > 0

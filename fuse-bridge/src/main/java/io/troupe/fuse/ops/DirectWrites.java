@@ -67,7 +67,7 @@ final class DirectWrites {
         || (!session.kernel().isCoherent() && session.newFiles().hasNoCapabilities(inode))) {
       return DONE;
     }
-    // The request's memo belongs to the append.
+    // The request's idempotency record belongs to the append.
     Supplier<CompletionStage<Result<Done>>> remove =
         () -> session.fs().removeXattr(inode, NewFiles.CAPABILITIES);
     return Memo.NONE

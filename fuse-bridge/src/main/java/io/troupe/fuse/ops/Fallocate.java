@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * FALLOCATE: fallocate(2) without the flags that move content. Where it is refused the C library
- * writes a byte to each block instead, one request after the other. Nothing is kept free for what
- * is not written yet, so that a range of zeros is a hole.
+ * FALLOCATE: fallocate(2), except for the flags that shift data. Without this operation, libc would
+ * write a byte to each block, one request at a time. No space is reserved, so a zeroed range is a
+ * hole.
  */
 final class Fallocate implements Operation {
   private static final int ROOT = 0;
@@ -39,7 +39,7 @@ final class Fallocate implements Operation {
     long offset = FallocateIn.offset(m, body);
     long length = FallocateIn.length(m, body);
     boolean keepsSize = (mode & FallocateIn.KEEP_SIZE) != 0 || takes == FallocateIn.PUNCH_HOLE;
-    boolean kills = r.uid() != ROOT; // as a write does, for which the kernel says so
+    boolean kills = r.uid() != ROOT; // like WRITE, which has a flag for this
     CompletionStage<Result<Done>> reached =
         takes != 0 && keepsSize
             ? CompletableFuture.completedFuture(Result.ok(Done.DONE))

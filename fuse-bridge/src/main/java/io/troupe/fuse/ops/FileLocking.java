@@ -11,12 +11,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Locks of fcntl(2) and flock(2) as the kernel asks for them: who waits for one holds no request's
- * memory, and may get a signal meanwhile. Thread-safe.
+ * Handles the kernel's fcntl(2) and flock(2) lock requests. A blocked request holds no request
+ * buffer, and a signal can interrupt it. Thread-safe.
  *
- * <p>A process that closes a descriptor loses its locks on the file. FLUSH tells that, which
- * descriptors for reading alone do without: what was locked by one of those goes with the open
- * file.
+ * <p>A process loses its locks on a file when it closes any descriptor of it, which FLUSH reports.
+ * Read-only handles send no FLUSH, so their locks are released with the handle.
  */
 final class FileLocking {
   private static final int INTERRUPTS = 1 << 8;
@@ -25,7 +24,7 @@ final class FileLocking {
   private final Bequest bequest;
   private final PageDrops pageDrops;
 
-  /** Requests that were taken back, perhaps before they were read. Under the lock of this. */
+  /** The ids of interrupted requests; an interrupt can overtake its request. Guarded by this. */
   private final long[] interrupted = new long[INTERRUPTS];
 
   FileLocking(ClientLocks locks, Bequest bequest, PageDrops pageDrops) {
@@ -35,7 +34,7 @@ final class FileLocking {
     locks.onLost(inode -> pageDrops.drop(inode, 0)); // cached pages would hide the error
   }
 
-  /** Replies when the lock is set, or cannot be. */
+  /** Replies when the lock has been acquired or refused. */
   void set(Request r, Lock lock, boolean waits) {
     long inode = r.nodeId();
     Later later = r.later();
@@ -63,7 +62,9 @@ final class FileLocking {
     var unused = locked.thenAccept(answer -> reply(later, inode, lock, answer));
   }
 
-  /** Who had locks until now may have changed the file: the kernel drops what it has of it. */
+  /**
+   * Drops the kernel's pages if needed, because the previous lock holder may have changed the file.
+   */
   private CompletionStage<Result<Done>> fresh(long inode, Result<Boolean> answer) {
     Result<Done> result = answer.map(anew -> Done.DONE);
     if (!answer.equals(Result.ok(true))) {
@@ -76,12 +77,12 @@ final class FileLocking {
   private void reply(Later later, long inode, Lock lock, Result<Done> answer) {
     if (answer instanceof Result.Failed<Done> f) {
       later.fail(f.errno());
-    } else if (!later.done()) { // killed before the lock was free
+    } else if (!later.done()) { // the caller was killed while it waited
       var unused = bequest.unlock(inode, lock.owner(), lock.start(), lock.end());
     }
   }
 
-  /** Whoever waits by that request got a signal. */
+  /** Cancels a blocked lock request whose caller has received a signal. */
   void interrupt(long unique) {
     synchronized (this) {
       interrupted[slot(unique)] = unique;
@@ -93,7 +94,7 @@ final class FileLocking {
     return interrupted[slot(unique)] == unique;
   }
 
-  /** The kernel counts by two. */
+  /** The kernel's request ids increase in steps of two. */
   private static int slot(long unique) {
     return (int) (unique >>> 1) & (INTERRUPTS - 1);
   }

@@ -15,7 +15,7 @@ import io.troupe.fuse.transport.Request;
 import java.time.Duration;
 
 /**
- * The root that nobody sees, of a mount with a second one: see {@link Roots}. It has nothing else.
+ * Serves the hidden first root of a mount, whose only entry is the second root. See {@link Roots}.
  */
 final class FirstRoot implements Operation {
   private static final Attributes DIRECTORY =

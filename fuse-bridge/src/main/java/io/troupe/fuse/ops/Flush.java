@@ -22,12 +22,13 @@ final class Flush implements Operation {
     LockOwner owner = new LockOwner(0, HandleIn.lockOwner(r.memory(), r.body()), false);
     CompletionStage<Result<Done>> flushed =
         session.fs().flush(HandleIn.handle(r.memory(), r.body()));
-    // Where reads wait for that themselves no request's memory is to.
+    // On a coherent mount, reads wait for the page drop themselves, so it need not tie up this
+    // request's buffer.
     CompletionStage<Void> dropped =
         session.kernel().isCoherent()
             ? CompletableFuture.completedFuture(null)
             : session.pageDrops().dropped(inode);
-    // Who gets the lock next finds what was written under it.
+    // Unlock after the flush, so that the next lock holder sees the data.
     r.answer(
         flushed
             .thenCombine(dropped, (result, none) -> result)

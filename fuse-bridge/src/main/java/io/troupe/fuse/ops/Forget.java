@@ -3,8 +3,8 @@ package io.troupe.fuse.ops;
 import io.troupe.fuse.transport.Request;
 
 /**
- * FORGET: the kernel has no use for an inode any more. Lookups are not counted here: what keeps an
- * unlinked file alive is that it is open.
+ * FORGET: the kernel has evicted an inode. Lookup counts are not tracked, because only open handles
+ * keep an unlinked file alive.
  */
 final class Forget implements Operation {
   private final Session session;

@@ -66,7 +66,8 @@ final class GetAttr implements Operation {
     long inode = r.nodeId();
     int thread = r.pid();
     boolean isStat = isStat(r);
-    // A read may follow, which is to find no old pages. To drop them may take requests.
+    // A following read must not see stale pages. Free the buffer, because the drop may depend on
+    // other requests.
     Later later = r.later();
     r.noReply();
     var unused =

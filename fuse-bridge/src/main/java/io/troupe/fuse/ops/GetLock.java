@@ -7,7 +7,7 @@ import io.troupe.fuse.transport.Request;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
-/** GETLK: a lock that stands in the way of the one that is asked for. */
+/** GETLK: finds a lock that conflicts with the given one. */
 final class GetLock implements Operation {
   private final Session session;
 

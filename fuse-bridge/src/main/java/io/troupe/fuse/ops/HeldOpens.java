@@ -16,13 +16,13 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees to it that a name that is replaced again and again can be opened. The kernel walks a path
- * once more after ESTALE, and only once; the name may be replaced again between its look-up and its
- * open. So what a thread looks up that was told ESTALE is open from then on, until it is opened, or
- * for a second. That holds for two look-ups: where the first finds another file than the kernel had
- * by that name, the kernel drops what it had and asks again.
+ * Ensures that a file can be opened even if its name is replaced continuously. After ESTALE the
+ * kernel resolves the path again only once, and the name may be replaced again between LOOKUP and
+ * OPEN. So after a thread gets ESTALE, its lookup also opens the file, until the OPEN arrives or
+ * for up to a second. This applies to two lookups, because the kernel repeats a lookup that finds a
+ * different inode than it had cached.
  *
- * <p>Threads share slots: what is lost is such a second chance.
+ * <p>Threads share slots. A collision only forfeits this protection.
  */
 final class HeldOpens {
   private static final int SLOTS = 1 << 10;
@@ -34,15 +34,15 @@ final class HeldOpens {
   private final InodeFileSystem fs;
   private final Executor later;
 
-  /** The thread that was told ESTALE, and how many of its look-ups are still to be held. */
+  /** Each slot packs a thread that got ESTALE and the number of its lookups that still pre-open. */
   private final AtomicLongArray told = new AtomicLongArray(SLOTS);
 
   private final AtomicReferenceArray<@Nullable Held> slots = new AtomicReferenceArray<>(SLOTS);
 
   /**
-   * Makes one.
+   * Creates an instance.
    *
-   * @param later runs what it is given a second later
+   * @param later runs each task after a delay of up to a second
    */
   HeldOpens(InodeFileSystem fs, Executor later) {
     this.fs = fs;
@@ -53,7 +53,7 @@ final class HeldOpens {
     return thread & (SLOTS - 1);
   }
 
-  /** A thread is told ESTALE: it will look the same path up again. */
+  /** Records that a thread gets ESTALE, and will look up the same path again. */
   void toldStale(int thread) {
     told.set(slot(thread), told(thread, LOOKUPS));
   }
@@ -127,7 +127,7 @@ final class HeldOpens {
         });
   }
 
-  /** Gives all back. */
+  /** Releases all pre-opened files. */
   void end() {
     for (int slot = 0; slot < SLOTS; slot++) {
       Held held = slots.getAndSet(slot, null);
@@ -141,7 +141,7 @@ final class HeldOpens {
     CompletionStage<Result<Done>> unused = fs.release(held.file().handle());
   }
 
-  /** What is held for that thread, which is its own from now on. */
+  /** Removes and returns the file pre-opened for that thread. The caller then owns the handle. */
   Optional<OpenedFile> take(int thread, long inode) {
     int slot = slot(thread);
     Held held = slots.get(slot);

@@ -71,7 +71,7 @@ final class Init implements Operation {
       r.fail(Errno.EIO);
       return;
     }
-    // To a higher major version we name ours, and the kernel asks again with it.
+    // A kernel with a higher major version gets ours in the reply, and repeats INIT with it.
     done = in.major() == MAJOR;
     agreed = wanted & in.flags();
     new InitOut(
@@ -87,7 +87,7 @@ final class Init implements Operation {
     r.reply(InitOut.BYTES);
   }
 
-  /** What the kernel has offered, for {@link #wasDone}; only after INIT. */
+  /** Returns the kernel's offer, for {@link #wasDone}. Valid only after INIT. */
   InitIn offer() {
     InitIn in = offer.orElseThrow();
     long mark = agreed(InitFlags.DIRECT_IO_ALLOW_MMAP) ? ACCEPTED_MMAP : 0;
@@ -95,7 +95,7 @@ final class Init implements Operation {
         in.major(), in.minor(), in.maxReadAheadBytes(), (in.flags() & ~ACCEPTED_MMAP) | mark);
   }
 
-  /** An earlier process has answered INIT, and recorded this {@link #offer}. */
+  /** Restores the negotiation from the {@link #offer} that an earlier process has recorded. */
   void wasDone(int minor, long flags) {
     offer = Optional.of(new InitIn(MAJOR, minor, 0, flags));
     long declined = (flags & ACCEPTED_MMAP) == 0 ? InitFlags.DIRECT_IO_ALLOW_MMAP : 0;
@@ -117,7 +117,9 @@ final class Init implements Operation {
     return offer.filter(in -> in.minor() >= 38).isPresent();
   }
 
-  /** Whether a reply to SETATTR counts for nothing behind a notification: from Linux 6.16. */
+  /**
+   * Whether the kernel ignores a SETATTR reply that an invalidation has overtaken: from Linux 6.16.
+   */
   boolean ordersSetAttr() {
     return offer.filter(in -> in.minor() >= 44).isPresent();
   }
@@ -130,7 +132,7 @@ final class Init implements Operation {
     return offer.filter(in -> in.minor() >= 41).isPresent();
   }
 
-  /** For people. */
+  /** Describes the negotiated protocol for logs and errors. */
   String describe() {
     return offer
         .map(

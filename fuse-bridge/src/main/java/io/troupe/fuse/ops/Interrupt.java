@@ -4,11 +4,10 @@ import io.troupe.fuse.protocol.InterruptIn;
 import io.troupe.fuse.transport.Request;
 
 /**
- * INTERRUPT: a caller got a signal while it waited. Who waits for a lock does no more. All others
- * go on waiting, as they would with a local disk: every request ends within the request timeout
- * anyhow, what it changes cannot be taken back, and programs do not expect EINTR from files (a
- * signal handler with SA_RESTART would not help, since the kernel hands our error number on as it
- * is).
+ * INTERRUPT: a waiting caller has received a signal. Only lock waits are cancelled. Other requests
+ * continue, as on a local disk: they end within the request timeout, their changes cannot be
+ * undone, and programs do not expect EINTR from files. (SA_RESTART would not help, because the
+ * kernel passes the error number on unchanged.)
  */
 final class Interrupt implements Operation {
   private final Session session;

@@ -19,10 +19,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Lets programs end that are killed while they wait for the cluster, which on a hard mount may be
- * for ever: the kernel does not, once their request was read. The request goes on, and its reply
- * goes nowhere; so this is only for those that change nothing. Who waits for pages the kernel lets
- * go by itself. Thread-safe.
+ * Lets a killed program exit while it waits for the cluster, which on a hard mount can take
+ * forever. The kernel does not abort a request that has been read, although it does end waits for
+ * pages. The request keeps running and its reply is discarded, so only requests that change nothing
+ * are watched. Thread-safe.
  */
 final class KilledCallers {
   private static final Executor LATER = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
@@ -34,7 +34,7 @@ final class KilledCallers {
   private final AtomicBoolean isLooking = new AtomicBoolean();
   private final AtomicLong looks = new AtomicLong();
 
-  /** Before it is carried out. */
+  /** Must be called before the request is handled. */
   void watch(Request r) {
     if (r.pid() != 0 && changesNothing(r)) {
       Waiting w = new Waiting(r.pid(), r.later(), looks.get());
@@ -94,7 +94,7 @@ final class KilledCallers {
               & SIGKILL)
           != 0;
     } catch (IOException e) {
-      return false; // it is gone
+      return false; // the thread has exited
     }
   }
 }

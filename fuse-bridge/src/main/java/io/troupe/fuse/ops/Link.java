@@ -6,7 +6,7 @@ import io.troupe.fuse.protocol.LinkIn;
 import io.troupe.fuse.transport.Answer;
 import io.troupe.fuse.transport.Request;
 
-/** LINK: one more name of an inode. */
+/** LINK: creates a hard link. */
 final class Link implements Operation {
   private final Session session;
 

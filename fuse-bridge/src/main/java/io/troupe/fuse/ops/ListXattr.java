@@ -28,7 +28,7 @@ final class ListXattr implements Operation {
         (request, names) -> Replies.xattr(request, terminated(names, uid), room));
   }
 
-  /** One behind the other, a NUL after each. */
+  /** Concatenates the names that the user may see, each terminated by NUL. */
   private static byte[] terminated(List<Name> all, int uid) {
     List<Name> names = all.stream().filter(n -> XattrNames.isShownTo(uid, n)).toList();
     int length = 0;

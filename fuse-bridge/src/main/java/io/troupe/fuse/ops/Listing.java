@@ -10,9 +10,9 @@ import io.troupe.fuse.protocol.ReadIn;
 import io.troupe.fuse.transport.Request;
 
 /**
- * What READDIR and READDIRPLUS have in common. The offset of an entry is its cookie; "." is 1 and
- * ".." is 2, so a listing goes on wherever it was left, whatever has changed meanwhile, and offset
- * 0 starts it again.
+ * The shared implementation of READDIR and READDIRPLUS. An entry's offset is its cookie, with 1 for
+ * "." and 2 for "..", so a listing can resume anywhere despite concurrent changes. Offset 0
+ * restarts it.
  */
 final class Listing {
   static final long SELF = 1;
@@ -20,8 +20,7 @@ final class Listing {
 
   private static final int MAX_ENTRIES = 4096;
 
-  // How long names are taken to be when a page is asked for. Entries that do not fit are asked
-  // again.
+  // Assumed name length for sizing a page. Entries that do not fit are fetched again.
   private static final int TYPICAL_NAME_BYTES = 16;
 
   private static final byte[] DOT = {'.'};
@@ -77,7 +76,7 @@ final class Listing {
       used += entryBytes(name.length);
     }
     if (used == 0 && !(page.last() && page.entries().isEmpty())) {
-      // An empty reply would end the listing without a word about what is missing.
+      // An empty reply would silently truncate the listing.
       throw new IllegalStateException(
           page.entries().isEmpty() ? "empty page before the last" : "no room for an entry");
     }

@@ -10,7 +10,7 @@ import io.troupe.fuse.transport.Request;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** LOOKUP: a name in a directory. */
+/** LOOKUP: resolves a name in a directory. */
 final class Lookup implements Operation {
   private static final Name SELF = Name.of(".");
 
@@ -23,7 +23,8 @@ final class Lookup implements Operation {
   @Override
   public void handle(Request r) {
     Name name = Arguments.name(r, 0);
-    // Who has a file's number from before, an NFS server for one, asks for "." in whatever it is.
+    // To resolve a saved inode number, as for an NFS server, the kernel looks up "." in an inode of
+    // any type.
     CompletionStage<Result<Attributes>> found =
         name.equals(SELF)
             ? session.fs().getAttributes(r.nodeId())
@@ -33,7 +34,7 @@ final class Lookup implements Operation {
         (request, presence) -> replyPresence(request, name, presence));
   }
 
-  /** Absence becomes a value, so that the kernel can be told how long it holds. */
+  /** Turns ENOENT into a value, so that the reply can carry a negative entry timeout. */
   private static Result<Optional<Attributes>> presence(Result<Attributes> found) {
     return switch (found) {
       case Result.Ok<Attributes>(Attributes a) -> Result.ok(Optional.of(a));

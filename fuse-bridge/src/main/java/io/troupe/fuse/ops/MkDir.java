@@ -4,7 +4,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.MkdirIn;
 import io.troupe.fuse.transport.Request;
 
-/** MKDIR: a directory. */
+/** MKDIR: creates a directory. */
 final class MkDir implements Operation {
   private final Session session;
 

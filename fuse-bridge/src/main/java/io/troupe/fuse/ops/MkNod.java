@@ -4,7 +4,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.MknodIn;
 import io.troupe.fuse.transport.Request;
 
-/** MKNOD: a FIFO, socket, device node, or regular file that is not opened. */
+/** MKNOD: creates a FIFO, socket, device node or regular file, without opening it. */
 final class MkNod implements Operation {
   private final Session session;
 

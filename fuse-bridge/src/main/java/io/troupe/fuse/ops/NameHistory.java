@@ -7,10 +7,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers where the names led that the kernel was told last. A request to remove a name does not
- * say which inode it leads to; the kernel asked for it less than an entry's time ago.
+ * Maps the names recently reported to the kernel to their inodes. A removal request does not
+ * identify the inode, but the kernel has looked the name up within the entry timeout.
  *
- * <p>Names share slots, see {@link RemovedInodes} for what is lost with one.
+ * <p>The cache is direct-mapped. See {@link RemovedInodes} for the cost of an eviction.
  */
 final class NameHistory {
   private static final int SLOTS = 1 << 14;

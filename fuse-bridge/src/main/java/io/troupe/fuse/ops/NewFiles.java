@@ -7,14 +7,14 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the files that this mount has just made: they have no capabilities. The kernel asks for
- * those of each new file before its first write, and before each change of its owner. What another
- * client sets meanwhile may be seen as late as other attributes.
+ * Remembers the files that this mount has just created, which have no file capabilities. The kernel
+ * queries these before the first write to a new file, and before each chown. Capabilities set by
+ * another client may stay unseen for the attribute timeout.
  *
- * <p>Files share slots: what is lost costs one needless question to the MRC.
+ * <p>The cache is direct-mapped. An eviction costs one needless MRC request.
  */
 final class NewFiles {
-  /** capabilities(7) */
+  /** The extended attribute with a file's capabilities; see capabilities(7). */
   static final Name CAPABILITIES = Name.of("security.capability");
 
   private static final int SLOTS = 1 << 12;
@@ -34,7 +34,7 @@ final class NewFiles {
     slots.set(slot(inode), new Made(inode, clock.millis() + validMillis));
   }
 
-  /** It is given an extended attribute. */
+  /** Forgets a file on which an extended attribute is being set. */
   void changes(long inode) {
     slots.set(slot(inode), null);
   }
@@ -44,7 +44,7 @@ final class NewFiles {
     return made != null && made.inode() == inode && clock.millis() < made.until();
   }
 
-  /** Numbers of new inodes follow each other. */
+  /** Needs no hash, because new inode numbers are consecutive. */
   private static int slot(long inode) {
     return (int) inode & (SLOTS - 1);
   }

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** OPEN: a regular file, cut to nothing in the same step where O_TRUNC is given. */
+/** OPEN: opens a regular file, and truncates it in the same request for O_TRUNC. */
 final class Open implements Operation {
   private final Session session;
   private final Opening opening;
@@ -66,7 +66,7 @@ final class Open implements Operation {
         : CompletableFuture.completedFuture(opened);
   }
 
-  /** Not before it is known to be the file that is meant. */
+  /** Truncates the file. This must follow the check that the inode is not stale. */
   private CompletionStage<Result<OpenedFile>> truncated(Result<OpenedFile> opened) {
     return opened instanceof Result.Ok<OpenedFile>(OpenedFile file)
         ? opening.truncated(file)

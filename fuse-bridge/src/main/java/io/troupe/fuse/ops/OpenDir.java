@@ -7,7 +7,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.fuse.protocol.OpenOut;
 import io.troupe.fuse.transport.Request;
 
-/** OPENDIR: nothing to remember, since listings go on from cookies. */
+/** OPENDIR: keeps no state, because listings resume from cookies. */
 final class OpenDir implements Operation {
   private final Session session;
 
@@ -17,7 +17,7 @@ final class OpenDir implements Operation {
 
   @Override
   public void handle(Request r) {
-    // What this mount has removed has no names to show.
+    // A directory that this mount has removed has no entries to protect.
     r.answer(
         session
             .fs()

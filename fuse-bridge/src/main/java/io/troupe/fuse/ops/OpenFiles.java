@@ -5,12 +5,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Handles that the kernel has and has not given back. Bounded by the kernel's own limit of files.
+ * The handles that the kernel has not released yet. Bounded by the kernel's limit on open files.
  */
 final class OpenFiles {
   private static final long NONE = 0;
 
-  /** With the inode where programs may change it in a mapping. */
+  /**
+   * Maps each handle to its inode if it permits a writable mapping, and otherwise to {@link #NONE}.
+   */
   private final Map<Long, Long> handles = new ConcurrentHashMap<>();
 
   private final Set<Long> direct = ConcurrentHashMap.newKeySet();
@@ -28,18 +30,18 @@ final class OpenFiles {
     handles.put(handle, readWrite ? inode : NONE);
   }
 
-  /** Whether it was there. */
+  /** Removes a handle, and returns whether it was open. */
   boolean released(long handle) {
     direct.remove(handle);
     return handles.remove(handle) != null;
   }
 
-  /** Whether the kernel may have content of it that nobody has written yet. Looks at all. */
+  /** Whether the kernel may have dirty mapped pages of the inode. Scans all handles. */
   boolean mayBeMapped(long inode) {
     return handles.containsValue(inode);
   }
 
-  /** A copy. */
+  /** Returns a snapshot of the open handles. */
   Set<Long> handles() {
     return Set.copyOf(handles.keySet());
   }

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** What {@link Open} and {@link Create} have in common. */
+/** The steps that {@link Open} and {@link Create} share. */
 final class Opening {
   private final Session session;
 
@@ -23,8 +23,7 @@ final class Opening {
   }
 
   /**
-   * Takes set-user-id and set-group-id away from a file that was cut at opening. Costs a second
-   * request only where it has them.
+   * Clears setuid and setgid after a truncating open. Sends a second request only if they are set.
    */
   CompletionStage<Result<OpenedFile>> withoutPrivileges(
       Result<OpenedFile> opened, Stranger caller) {
@@ -39,7 +38,10 @@ final class Opening {
     };
   }
 
-  /** It was opened a while ago: what others have written since belongs to this open, too. */
+  /**
+   * Refreshes the attributes of a pre-opened file, so that this open sees other clients' later
+   * writes.
+   */
   CompletionStage<Result<OpenedFile>> asItIsNow(OpenedFile file) {
     return session
         .fs()
@@ -47,14 +49,14 @@ final class Opening {
         .thenCompose(now -> openedAs(file, now));
   }
 
-  /** Cut to nothing. */
+  /** Truncates the file to zero length. */
   CompletionStage<Result<OpenedFile>> truncated(OpenedFile file) {
     return session
         .changed(session.fs().truncate(file.attributes().inode(), 0))
         .thenCompose(cut -> openedAs(file, cut));
   }
 
-  /** With these attributes; where they could not be had, the handle is given back. */
+  /** Returns the file with the new attributes, or releases the handle if they are a failure. */
   private CompletionStage<Result<OpenedFile>> openedAs(
       OpenedFile opened, Result<Attributes> changed) {
     return switch (changed) {
@@ -71,9 +73,7 @@ final class Opening {
         .thenApply(released -> Result.failed(errno, detail));
   }
 
-  /**
-   * Enters the handle, before the kernel gets to know it; the flags that the kernel gets with it.
-   */
+  /** Registers the handle before the kernel gets it, and returns the open flags for the reply. */
   int enter(Request r, OpenedFile opened, int openFlags) {
     session
         .bequest()
@@ -110,7 +110,7 @@ final class Opening {
     return flags;
   }
 
-  /** What CREATE and TMPFILE are answered with. */
+  /** Sends the reply to CREATE or TMPFILE. */
   void reply(Request r, Name name, OpenedFile file, int flags) {
     Replies.entry(session, r, Request.REPLY_BODY, name, file.attributes());
     OpenOut.write(
@@ -120,7 +120,7 @@ final class Opening {
     }
   }
 
-  /** The opener was killed before it got the handle. */
+  /** Releases a handle whose caller was killed before the reply. */
   void takeBack(OpenedFile opened) {
     var unused = session.release(opened.attributes().inode(), opened.handle());
   }

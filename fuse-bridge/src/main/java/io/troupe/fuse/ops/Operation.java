@@ -2,5 +2,5 @@ package io.troupe.fuse.ops;
 
 import io.troupe.fuse.transport.Handler;
 
-/** One of the kernel's operations. */
+/** The handler of one FUSE opcode. */
 interface Operation extends Handler {}

@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All operations of one mount, by number. What is not in the table is answered with ENOSYS, which
- * the kernel takes as "never ask again".
+ * Dispatches the requests of one mount by opcode. Unknown opcodes get ENOSYS, after which the
+ * kernel stops sending them.
  */
 public final class Operations implements Handler {
   private final Session session;
@@ -46,8 +46,8 @@ public final class Operations implements Handler {
   /**
    * Serves a file system.
    *
-   * @param clock for times that the kernel leaves to the server
-   * @param setsAccessTimes whether reading does
+   * @param clock the source of timestamps that the kernel leaves to the server
+   * @param setsAccessTimes whether reads update access times
    */
   public Operations(
       InodeFileSystem fs, Caching caching, InstantSource clock, boolean setsAccessTimes) {
@@ -121,12 +121,12 @@ public final class Operations implements Handler {
     }
   }
 
-  /** Before the first request. */
+  /** Sets the root inode numbering. Must be called before the first request. */
   public void number(Roots roots) {
     session.notifier().number(roots);
   }
 
-  /** From now on the kernel is told what others change, by that channel. */
+  /** Starts notifying the kernel of other clients' changes, on that channel. */
   public void notifyBy(Channel channel) {
     session.notifier().begin(channel);
     session.fs().delegations().takeFor(session.kernel());
@@ -137,18 +137,18 @@ public final class Operations implements Handler {
     session.kernel().renames().start(directory);
   }
 
-  /** What the kernel has offered in INIT, in the form that a takeover expects. */
+  /** Returns the kernel's INIT offer, in the form that a takeover expects. */
   public InitIn offer() {
     return init.offer();
   }
 
-  /** From now on all is noted there that the next process has to know. */
+  /** Starts recording the state that the next process needs. */
   public void leaveIn(Estate estate) {
     session.bequest().begin(estate);
     session.removed().keepIn(estate.removals());
   }
 
-  /** The same, going on with what another process has left there; before all else. */
+  /** Restores the previous process's state and continues recording. Must be called first. */
   public void takeOver(Estate estate) throws InterruptedException {
     number(estate.mount().roots());
     init.wasDone(estate.mount().minor(), estate.mount().flags());
@@ -162,7 +162,8 @@ public final class Operations implements Handler {
   }
 
   /**
-   * Has the kernel send again what that process has read and not answered; false where it does not.
+   * Asks the kernel to resend the previous process's unanswered requests. Returns false if it
+   * refuses.
    */
   public boolean resend() {
     session
@@ -170,7 +171,7 @@ public final class Operations implements Handler {
         .pages()
         .inodes(any -> true)
         .forEach(inode -> session.pageDrops().drop(inode, 0));
-    // With that the terms begin.
+    // One request per partition starts the delegation leases.
     session.kernel().pages().inodes(any -> true).stream()
         .collect(Collectors.toMap(PartitionId::numberOf, inode -> inode, (one, other) -> one))
         .values()
@@ -187,21 +188,23 @@ public final class Operations implements Handler {
     return init.isDone();
   }
 
-  /** What was agreed on with the kernel, for people. */
+  /** Describes the negotiated protocol for logs and errors. */
   public String agreement() {
     return init.describe();
   }
 
-  /** The kernel is told nothing more; false if a thread may still be at it after that time. */
+  /**
+   * Stops background work and notifications. Returns false if a thread may still be notifying after
+   * the timeout.
+   */
   public boolean isSilentWithin(Duration limit) throws InterruptedException {
     session.end();
     return session.notifier().end(limit);
   }
 
   /**
-   * Makes durable what was written to files that are still open and gives their handles back, for
-   * when the kernel will not come back for them; and whatever else was changed. Completes when all
-   * of it is done; failures are in the results.
+   * Flushes and releases the handles that the kernel will never release, and syncs all other
+   * changes. Completes when everything is done, with any failures in the results.
    */
   public CompletableFuture<List<Result<Done>>> abandonOpenFiles() {
     InodeFileSystem fs = session.fs();

@@ -5,22 +5,23 @@ import io.troupe.actors.fs.FileTime;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Decides whether the kernel may keep the pages that it has of a file when the file is opened once
- * more: if nothing about its content has changed since the open at which the kernel last dropped
- * them. Whoever opens a file after another client closed it so reads what that client wrote.
+ * Decides at open whether the kernel may keep a file's cached pages: only if the file is unchanged
+ * since the open that last dropped them. This gives close-to-open consistency.
  *
- * <p>A state counts only once the handle that was opened in it has been released: by then the
- * kernel has dropped older pages for certain, while the reply to that open may still be under way
- * when the next one is asked. A client's own writes change the state too and cost a re-read after
- * the next open, since the times alone do not tell whose they were.
+ * <p>A version is trusted only once the handle that first saw it has been released. The kernel has
+ * certainly dropped the older pages by then, whereas the reply to that open may still be in flight
+ * when the next open arrives. Local writes also change the version and cost a re-read after the
+ * next open, because timestamps do not identify the writer.
  */
 final class PageHistory {
-  /** Enough for what fits a page cache; beyond it the kernel reads once more. */
+  /** Enough for the files that fit in a page cache. Exceeding it only causes re-reads. */
   static final int MAX_FILES = 1 << 16;
 
   /**
-   * @param opener the handle whose open made the kernel drop its pages
-   * @param settled that handle was released
+   * The attributes of a file when its pages were last dropped.
+   *
+   * @param opener the handle whose open made the kernel drop the pages
+   * @param settled whether that handle has been released
    */
   private record Seen(
       long size, int truncateEpoch, FileTime mtime, FileTime ctime, long opener, boolean settled) {

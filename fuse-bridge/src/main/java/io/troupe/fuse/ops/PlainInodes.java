@@ -9,18 +9,21 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers which inodes have no access control list. The kernel asks for that of each that belongs
- * to another user, and again after each second. Whoever sets one changes the inode's time, too.
+ * Remembers which inodes have no ACL. The kernel requests the ACL of every inode that another user
+ * owns, and again every second. Setting an ACL changes the ctime, which invalidates the entry.
  *
- * <p>Inodes share slots: what is lost costs one question to the MRC.
+ * <p>The cache is direct-mapped. An eviction costs one MRC request.
  */
 final class PlainInodes {
-  /** The list that permissions are checked by. */
+  /** The extended attribute with the access ACL. */
   static final Name ACL = Name.of("system.posix_acl_access");
 
   private static final int SLOTS = 1 << 14;
 
-  /** By then all writes are told, and clocks that differ a little give a later time. */
+  /**
+   * Minimum age of a cached ctime. By then all writes are reported, and a change gets a later ctime
+   * despite small clock skew.
+   */
   private static final int SETTLED_SECONDS = 2;
 
   private record Plain(long inode, FileTime ctime) {}
@@ -33,9 +36,9 @@ final class PlainInodes {
   }
 
   /**
-   * There was no list.
+   * Records that an inode has no ACL.
    *
-   * @param before the inode as it was known when that was asked for
+   * @param before its attributes from before the ACL request
    */
   void found(Optional<Attributes> before) {
     long settled = clock.instant().getEpochSecond() - SETTLED_SECONDS;

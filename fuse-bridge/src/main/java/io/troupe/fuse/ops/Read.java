@@ -6,7 +6,7 @@ import io.troupe.fuse.transport.Request;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
 
-/** READ: straight into the reply. */
+/** READ: reads directly into the reply buffer. */
 final class Read implements Operation {
   private final Session session;
 
@@ -20,7 +20,7 @@ final class Read implements Operation {
     long offset = ReadIn.offset(r.memory(), r.body());
     int size = ReadIn.size(r.memory(), r.body());
     if (size < 0 || size > Request.MAX_PAYLOAD_BYTES) {
-      r.fail(Errno.EIO); // The kernel takes a part for the end of the file.
+      r.fail(Errno.EIO); // the kernel would treat a short read as end of file
       return;
     }
     MemorySegment destination = r.memory().asSlice(Request.REPLY_BODY, size);

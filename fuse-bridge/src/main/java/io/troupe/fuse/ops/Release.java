@@ -3,7 +3,7 @@ package io.troupe.fuse.ops;
 import io.troupe.fuse.protocol.HandleIn;
 import io.troupe.fuse.transport.Request;
 
-/** RELEASE: the last reference to a handle is gone. Nobody sees how it ends. */
+/** RELEASE: the last reference to a handle is gone. No application sees the result. */
 final class Release implements Operation {
   private final Session session;
 

@@ -12,12 +12,12 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Attributes of what lost its last name by this mount, until the kernel forgets it: a directory, a
- * FIFO or what is held by O_PATH can be open although no OPEN has told the file system, which has
- * no inode of that number any more. Who holds it may still ask for its attributes and change them.
+ * Keeps the attributes of inodes whose last link this mount has removed, until the kernel forgets
+ * them. A directory, FIFO or O_PATH descriptor can be open without an OPEN request, so the file
+ * system deletes the inode, but the application may still read and change its attributes.
  *
- * <p>The kernel forgets most of them at once. Of what is held the newest {@link #MAX} are kept; for
- * the rest, and for what others removed, such a question ends with ESTALE. Thread-safe.
+ * <p>The kernel forgets most of them at once. The newest {@link #MAX} are kept. Requests for older
+ * ones, and for inodes that other clients have removed, fail with ESTALE. Thread-safe.
  */
 final class RemovedInodes {
   static final int MAX = 1 << 16;
@@ -36,7 +36,9 @@ final class RemovedInodes {
     noted.ifPresent(n -> n.put(a));
   }
 
-  /** Before the removal is answered: until then the kernel holds the inode. */
+  /**
+   * Must be called before the reply to the removal, after which the kernel may forget the inode.
+   */
   synchronized void removed(Attributes last, FileTime now) {
     put(last.withLinks(0).withTimes(last.atime(), last.mtime(), now));
     if (kept.size() > MAX) {
@@ -54,7 +56,7 @@ final class RemovedInodes {
     return Optional.ofNullable(kept.get(inode));
   }
 
-  /** The result; where that is that there is no such inode, what is kept of it answers. */
+  /** Returns the result, or one based on the cached attributes if the inode no longer exists. */
   <T> Result<T> answer(long inode, Result<T> result, Function<Attributes, Result<T>> fromKept) {
     return result instanceof Result.Failed<T> f
             && (f.errno() == Errno.ENOENT || f.errno() == Errno.ESTALE)
@@ -62,7 +64,7 @@ final class RemovedInodes {
         : result;
   }
 
-  /** Changes what is kept. */
+  /** Applies a change to the cached attributes. */
   synchronized Attributes change(Attributes a, AttributeChange c, FileTime now) {
     int mode = c.mode().isPresent() ? a.type().bits() | c.mode().getAsInt() : a.mode();
     Attributes changed =

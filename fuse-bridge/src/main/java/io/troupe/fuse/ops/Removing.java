@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** What {@link Unlink}, {@link RmDir} and {@link Rename} have in common: a name goes. */
+/** The steps for removing a name that {@link Unlink}, {@link RmDir} and {@link Rename} share. */
 final class Removing {
   private final Session session;
 
@@ -20,7 +20,7 @@ final class Removing {
     this.session = session;
   }
 
-  /** Where a name leads, as far as it is remembered. To be asked before it goes. */
+  /** Returns the cached attributes of a name's inode. Must be called before the removal. */
   Optional<Attributes> target(long directory, Name name) {
     return session
         .names()
@@ -42,7 +42,7 @@ final class Removing {
 
   void removed(Attributes target) {
     if (!target.isDirectory() && target.nlink() > 1) {
-      // The kernel may not ask before the next of its names goes.
+      // The kernel may remove the next link without fetching the attributes again.
       session.attributes().given(target.withLinks(target.nlink() - 1));
       return;
     }
@@ -50,8 +50,8 @@ final class Removing {
   }
 
   /**
-   * A name that is not there may be so because the directory is not: then it is ESTALE, and the
-   * kernel looks for the directory that has its place now.
+   * Turns ENOENT into ESTALE if the directory itself is gone, so that the kernel looks up its
+   * replacement.
    */
   CompletionStage<Result<Done>> inDirectory(long directory, CompletionStage<Result<Done>> outcome) {
     return outcome.thenCompose(

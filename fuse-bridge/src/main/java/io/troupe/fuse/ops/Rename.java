@@ -51,7 +51,7 @@ final class Rename implements Operation {
     r.answer(
         newParent == r.nodeId() ? renamed : removing.inDirectory(newParent, renamed),
         (request, done) -> {
-          // The kernel does not ask for what it has renamed itself.
+          // The kernel does not look up the new name after its own rename.
           moved.ifPresent(a -> session.names().given(newParent, newName, a));
           if (mode == RenameMode.EXCHANGE) {
             there.ifPresent(a -> session.names().given(request.nodeId(), name, a));

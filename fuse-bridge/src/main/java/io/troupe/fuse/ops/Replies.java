@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/** The replies that several operations give. */
+/** Writes the replies that several operations share. */
 final class Replies {
-  /** Nothing to say but that it is done. */
+  /** An empty success reply. */
   static final Answer<Done> DONE = (r, done) -> r.replyDone();
 
   // XATTR_SIZE_MAX and XATTR_LIST_MAX of limits.h.
@@ -28,7 +28,7 @@ final class Replies {
 
   private Replies() {}
 
-  /** The name leads to that inode, in the directory that the request is for. */
+  /** Returns a reply that maps the name, in the request's directory, to an inode. */
   static Answer<Attributes> entry(Session session, Name name) {
     return (r, a) -> {
       session.names().given(r.nodeId(), name, a);
@@ -37,7 +37,7 @@ final class Replies {
     };
   }
 
-  /** Writes what the kernel may know of an inode that it has asked for by a name. */
+  /** Writes an entry with its attributes and cache timeouts. */
   static void entry(Session session, Request r, long at, Name name, Attributes found) {
     Attributes a = session.accessTimes().toldOf(found);
     long size = session.kernel().sizes().entrySize(a);
@@ -61,7 +61,10 @@ final class Replies {
     EntryOut.renumber(r.memory(), at, session.notifier().roots());
   }
 
-  /** Some replies the kernel takes in though it was told meanwhile that they are old. */
+  /**
+   * Returns the attribute timeout. On a coherent mount it is zero for replies that the kernel
+   * applies even after an invalidation.
+   */
   private static Validity validity(Session session, Request r, Attributes a, boolean isNamed) {
     boolean mayPassRecall =
         switch (r.opcode()) {
@@ -79,11 +82,11 @@ final class Replies {
     void write(MemorySegment s, long at, Attributes a, long allocatedBytes, Validity validity);
   }
 
-  /** In which the kernel asks for attributes. */
+  /** The reply format in which the kernel requests attributes. */
   record Form(Layout layout, int bytes) {
     static final Form STAT = new Form(AttrOut::write, AttrOut.BYTES);
 
-    /** Tells when the inode was made, too. */
+    /** Includes the birth time. */
     static final Form STATX = new Form(StatxOut::write, StatxOut.BYTES);
   }
 
@@ -125,7 +128,9 @@ final class Replies {
     r.reply(bytes.length);
   }
 
-  /** A value of getxattr(2) or listxattr(2), or its size where {@code room} is 0. */
+  /**
+   * Replies with the value for getxattr(2) or listxattr(2), or with its size if {@code room} is 0.
+   */
   static void xattr(Request r, byte[] value, int room) {
     if (value.length > MAX_XATTR_BYTES) {
       r.fail(Errno.ERANGE);

@@ -3,7 +3,7 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.transport.Request;
 
-/** RMDIR: an empty directory. */
+/** RMDIR: removes an empty directory. */
 final class RmDir implements Operation {
   private final Session session;
   private final Removing removing;

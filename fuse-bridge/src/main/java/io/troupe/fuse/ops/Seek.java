@@ -6,7 +6,7 @@ import io.troupe.fuse.transport.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** LSEEK: the next hole or the next content; cp(1) and others copy no holes then. */
+/** LSEEK: finds the next hole or data, which lets cp(1) and others skip holes. */
 final class Seek implements Operation {
   private final Session session;
 
@@ -33,8 +33,8 @@ final class Seek implements Operation {
   }
 
   /**
-   * The kernel asks without writing what programs have changed in mappings, which would be taken
-   * for a hole. It writes that before it drops pages.
+   * Makes the kernel write back dirty mapped pages by invalidating them. It does not do so before
+   * LSEEK, so they would look like holes.
    */
   private CompletionStage<Void> written(Request r, long offset) {
     long inode = r.nodeId();

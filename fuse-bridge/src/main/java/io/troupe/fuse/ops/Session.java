@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** What the operations of one mount share. */
+/** The state that the operations of one mount share. */
 final class Session {
   private static final int SOON_MILLIS = 500;
 
@@ -78,7 +78,7 @@ final class Session {
     return caching;
   }
 
-  /** For times that the kernel leaves to the server. */
+  /** Returns the source of timestamps that the kernel leaves to the server. */
   InstantSource clock() {
     return clock;
   }
@@ -95,14 +95,14 @@ final class Session {
     return attributes;
   }
 
-  /** The kernel has dropped the inode, with all that it had of it. */
+  /** Drops the state of an inode that the kernel has evicted. */
   void forgotten(long inode) {
     pages.forgotten(inode);
     kernel.directories().remove(inode);
     removed.forgotten(inode);
   }
 
-  /** The mount is at its end: nothing is begun any more, and nobody waits for a lock. */
+  /** Stops background work and cancels lock waits, at unmount. */
   void end() {
     fs.locks().end();
     accessTimes.end();
@@ -134,7 +134,7 @@ final class Session {
     return kernel;
   }
 
-  /** The kernel has a handle no more, or has never got it. */
+  /** Releases a handle that the kernel has closed or never received. */
   CompletionStage<Result<Done>> release(long inode, long handle) {
     if (openFiles.released(handle)) {
       kernel.pages().released(inode);
@@ -166,8 +166,8 @@ final class Session {
   }
 
   /**
-   * Whether the kernel reached a file by a name that it has lost, as far as can be told: the first
-   * time that a thread asks for one without a name that was not removed here.
+   * Whether the kernel has probably reached the file through a stale name. True for a thread's
+   * first request for an unlinked file that this mount has not removed.
    */
   boolean isStale(Attributes file, int thread) {
     return file.nlink() == 0

@@ -80,7 +80,7 @@ final class SetAttr implements Operation {
           .thenApply(
               changed -> session.removed().answer(inode, changed, kept -> change(kept, change)));
     }
-    // chown(2) to nobody: like each, it takes privileges away.
+    // chown(2) with both ids -1 still clears setuid and setgid.
     return session
         .fs()
         .getAttributes(inode)
@@ -94,8 +94,8 @@ final class SetAttr implements Operation {
   }
 
   /**
-   * By a name that another mount has given to something else meanwhile, the kernel would cut what
-   * is there no more. See {@link StaleOpens}.
+   * Truncates the file, unless the kernel has reached it through a name that another mount has
+   * replaced. See {@link StaleOpens}.
    */
   private CompletionStage<Result<Attributes>> truncate(Request r, long size, boolean byHandle) {
     long inode = r.nodeId();
@@ -122,7 +122,7 @@ final class SetAttr implements Operation {
     };
   }
 
-  /** Costs a second change only where there is a privilege to take away. */
+  /** Clears setuid and setgid. Sends a second change only if they are set. */
   private CompletionStage<Result<Attributes>> withoutPrivileges(
       Result<Attributes> before, Stranger caller) {
     return switch (before) {

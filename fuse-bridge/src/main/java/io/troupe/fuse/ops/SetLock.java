@@ -7,7 +7,7 @@ import io.troupe.fuse.protocol.LockIn;
 import io.troupe.fuse.transport.Request;
 import java.lang.foreign.MemorySegment;
 
-/** SETLK and SETLKW: locks and unlocks; the latter waits until it can. */
+/** SETLK and SETLKW: acquires or releases a lock. SETLKW blocks while there is a conflict. */
 final class SetLock implements Operation {
   private final Session session;
   private final boolean waits;
@@ -17,7 +17,7 @@ final class SetLock implements Operation {
     this.waits = waits;
   }
 
-  /** The lock that a request is about. */
+  /** Decodes the lock in a request. */
   static Lock lock(MemorySegment m, long body) {
     return new Lock(
         new LockOwner(0, LockIn.owner(m, body), LockIn.isFlock(m, body)),

@@ -47,14 +47,14 @@ final class SetXattr implements Operation {
     session.attributes().repeatCapabilityCheck(r.nodeId());
     session.newFiles().changes(inode);
     CompletionStage<Result<Done>> set = session.fs().setXattr(inode, name, value, mode);
-    boolean kills = // which the kernel says of the list for new files, too
+    boolean kills = // the kernel also sets this flag for default ACLs
         name.equals(PlainInodes.ACL)
             && init.agreed(InitFlags.SETXATTR_EXT)
             && XattrIn.killsSetGid(r.memory(), r.body());
     r.answer(kills ? set.thenCompose(done -> withoutSetGid(inode, done)) : set, Replies.DONE);
   }
 
-  /** Who sets a list and is not in the group may not leave that to others. */
+  /** Clears setgid after a caller outside the file's group has set its ACL. */
   private CompletionStage<Result<Done>> withoutSetGid(long inode, Result<Done> set) {
     return set instanceof Result.Failed<Done>
         ? CompletableFuture.completedFuture(set)

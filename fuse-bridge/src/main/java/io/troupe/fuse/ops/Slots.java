@@ -1,10 +1,10 @@
 package io.troupe.fuse.ops;
 
-/** Spreads keys over tables of fixed size. */
+/** Hashes keys to the slots of fixed-size tables. */
 final class Slots {
   private Slots() {}
 
-  /** The finalizer of SplitMix64: each bit of the key moves each of the result. */
+  /** The SplitMix64 finalizer: every input bit affects every output bit. */
   static long mix(long z) {
     z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
     z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;

@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
  * out, files count as fully allocated for some seconds. A slot collision costs one more query.
  */
 final class SpaceTaken {
-  /** Smaller files take what their size says. */
+  /** Smaller files count as fully allocated. */
   static final long WORTH_KNOWING_BYTES = 1 << 20;
 
   private static final int SLOTS = 1 << 12;
 
   private static final int ENOUGH_MILLIS = 2_000;
 
-  /** An OSD that did not answer is left alone for so long. */
+  /** How long queries are suspended after an OSD has timed out. */
   static final int SILENCE_MILLIS = 10_000;
 
   private record Known(
@@ -62,7 +62,7 @@ final class SpaceTaken {
     return (int) (Slots.mix(inode) >>> 52);
   }
 
-  /** Empty where it has to be asked for. */
+  /** Returns the allocated size, or empty if it must be queried. */
   OptionalLong known(Attributes a) {
     if (!a.isRegular() || a.sizeBytes() < WORTH_KNOWING_BYTES) {
       return OptionalLong.of(a.sizeBytes());
@@ -79,7 +79,7 @@ final class SpaceTaken {
         : OptionalLong.empty();
   }
 
-  /** The same attributes, when it is known how much space their file takes. */
+  /** Completes with its argument once the file's allocated size is cached. */
   CompletionStage<Result<Attributes>> learn(Result<Attributes> found) {
     if (!(found instanceof Result.Ok<Attributes>(Attributes a)) || known(a).isPresent()) {
       return CompletableFuture.completedFuture(found);

@@ -4,12 +4,12 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells who opens a file without a name by a name from who opens it by {@code /proc/self/fd}. The
- * kernel may hold a name for a while after another mount has replaced or removed it. Told ESTALE it
- * looks the name up anew, and opens what it leads to now; where there is no name it asks for the
- * same inode again, in the same thread.
+ * Distinguishes an open of an unlinked file through a stale name from one through {@code
+ * /proc/self/fd}. The kernel may cache a name after another mount has replaced or removed it. After
+ * ESTALE it looks the name up again and opens the current file. If there is no name, the same
+ * thread requests the same inode again.
  *
- * <p>Threads share slots: what is lost is an open by descriptor that ends with ESTALE.
+ * <p>Threads share slots. A collision makes an open by descriptor fail with ESTALE.
  */
 final class StaleOpens {
   private static final int SLOTS = 1 << 10;
@@ -18,7 +18,7 @@ final class StaleOpens {
 
   private final AtomicReferenceArray<@Nullable Refused> slots = new AtomicReferenceArray<>(SLOTS);
 
-  /** Whether the thread was refused this inode the last time; if not, it is now. */
+  /** Whether the thread's last attempt on this inode was refused. If not, records a refusal. */
   boolean wasRefused(int thread, long inode) {
     int slot = thread & (SLOTS - 1);
     Refused now = new Refused(thread, inode);

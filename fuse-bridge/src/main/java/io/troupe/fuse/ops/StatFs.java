@@ -4,7 +4,7 @@ import io.troupe.fuse.protocol.StatFsOut;
 import io.troupe.fuse.transport.Request;
 import io.troupe.gateway.fs.VolumeStatistics;
 
-/** STATFS: what df(1) shows. */
+/** STATFS: the statistics that df(1) shows. */
 final class StatFs implements Operation {
   private final Session session;
 
@@ -18,7 +18,7 @@ final class StatFs implements Operation {
   }
 
   private static void reply(Request r, VolumeStatistics s) {
-    // Without a quota inodes are limited by space alone: as many are free as blocks.
+    // Without a quota only space limits inodes, so report as many free inodes as free blocks.
     long free =
         s.freeInodes() == Long.MAX_VALUE ? s.freeBytes() / StatFsOut.BLOCK_BYTES : s.freeInodes();
     StatFsOut.write(

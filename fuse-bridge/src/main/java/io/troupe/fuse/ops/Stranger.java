@@ -9,12 +9,12 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Who writes to a file, cuts it or gives it away without being in its group. Such a one takes
- * set-group-id away even where the group may not execute the file. The kernel tells for all of them
- * alike that privileges go, and leaves this to the file system ({@code setattr_should_drop_sgid} of
+ * Decides whether a caller's write, truncate or chown clears setgid. A caller outside the file's
+ * group clears it even if the group may not execute the file. The kernel sends the same flag for
+ * all callers, and leaves this case to the file system ({@code setattr_should_drop_sgid} in
  * fs/attr.c).
  *
- * @param thread of the caller, which waits for its request: its groups stay as they are
+ * @param thread the calling thread, whose groups cannot change while it waits for the reply
  */
 record Stranger(int uid, int gid, int thread) {
   private static final int ROOT = 0;
@@ -23,13 +23,13 @@ record Stranger(int uid, int gid, int thread) {
     return new Stranger(r.uid(), r.gid(), r.pid());
   }
 
-  /** What the caller takes away from such a file. */
+  /** Returns the change that clears the file's setuid and setgid bits for this caller. */
   AttributeChange taking(Attributes a) {
     AttributeChange privileges = AttributeChange.NONE.withClearPrivileges();
     return takesSetGid(a) ? privileges.withClearSetGid() : privileges;
   }
 
-  /** Whether it loses a set-group-id that others leave. */
+  /** Whether this caller clears a setgid bit that a group member would keep. */
   boolean takesSetGid(Attributes a) {
     return Arguments.hasSetGidAlone(a.mode()) && !isIn(a.gid());
   }
@@ -44,7 +44,7 @@ record Stranger(int uid, int gid, int thread) {
           .flatMap(line -> Arrays.stream(line.substring("Groups:".length()).trim().split(" ")))
           .anyMatch(Integer.toUnsignedString(group)::equals);
     } catch (IOException e) {
-      return false; // Of another container: nobody knows its groups.
+      return false; // the groups of a caller in another container are unknown
     }
   }
 }

@@ -4,7 +4,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.Strings;
 import io.troupe.fuse.transport.Request;
 
-/** SYMLINK: a symbolic link. The name comes first, the target second. */
+/** SYMLINK: creates a symbolic link. The name comes first, the target second. */
 final class Symlink implements Operation {
   private final Session session;
 

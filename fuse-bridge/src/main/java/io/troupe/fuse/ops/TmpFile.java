@@ -6,8 +6,8 @@ import io.troupe.fuse.protocol.CreateIn;
 import io.troupe.fuse.transport.Request;
 
 /**
- * TMPFILE: a regular file without a name, made and opened, as open(2) does with O_TMPFILE. It may
- * get one by LINK, and goes with its last close before.
+ * TMPFILE: creates and opens an unnamed regular file, for O_TMPFILE. Its last close deletes it
+ * unless LINK has given it a name.
  */
 final class TmpFile implements Operation {
   private final Session session;
@@ -36,7 +36,7 @@ final class TmpFile implements Operation {
         (request, file) -> {
           Attributes a = file.attributes();
           session.newFiles().made(a.inode());
-          // Nobody else has removed it: who opens it by its number means this one.
+          // Count it as removed locally, so that an open by inode number does not look stale.
           session.removed().removed(a, a.ctime());
           opening.reply(request, Name.NONE, file, flags);
         });

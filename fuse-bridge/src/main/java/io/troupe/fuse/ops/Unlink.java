@@ -3,7 +3,7 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.transport.Request;
 
-/** UNLINK: a name of anything but a directory. */
+/** UNLINK: removes a name that does not refer to a directory. */
 final class Unlink implements Operation {
   private final Session session;
   private final Removing removing;

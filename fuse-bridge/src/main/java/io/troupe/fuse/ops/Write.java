@@ -12,7 +12,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** WRITE: straight from the request. */
+/** WRITE: writes directly from the request buffer. */
 final class Write implements Operation {
   private final Session session;
   private final DirectWrites direct;
@@ -74,13 +74,16 @@ final class Write implements Operation {
     return Arguments.hasSetGidAlone(a.mode()) && Stranger.of(r).takesSetGid(a);
   }
 
-  /** What the file system takes away by itself does not depend on who writes; this does. */
+  /**
+   * Clears setgid first if that depends on the caller. The file system handles the other cases
+   * itself.
+   */
   private <T> CompletionStage<Result<T>> withoutSetGid(
       Request r, Memo memo, boolean takesSetGid, Supplier<CompletionStage<Result<T>>> write) {
     if (!takesSetGid) {
       return write.get();
     }
-    // The request's memo belongs to the append.
+    // The request's idempotency record belongs to the append.
     AttributeChange change = AttributeChange.NONE.withClearSetGid();
     return Steps.then(
         memo.blank().during(() -> session.fs().setAttributes(r.nodeId(), change)),

@@ -10,13 +10,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Names of extended attributes with a meaning here.
+ * Validates extended attribute names, and defines the special ones.
  *
- * <p>{@code user.troupe.info} can be read of every inode and shows in no list. Of {@code system.*}
- * there are access control lists alone, which the kernel goes by.
+ * <p>{@code user.troupe.info} is readable on every inode, but never listed. In {@code system.*},
+ * only ACLs are supported, and the kernel enforces them.
  */
 final class XattrNames {
-  /** What {@code troupe info} prints. */
+  /** The attribute that {@code troupe info} prints. */
   static final Name INFO = Name.of("user.troupe.info");
 
   /** See {@link Server}. */
@@ -31,10 +31,9 @@ final class XattrNames {
   private XattrNames() {}
 
   /**
-   * The name at an offset behind the request's header.
+   * Reads the name at an offset in the request body.
    *
-   * @throws FsException EOPNOTSUPP for names without a namespace that is known, EINVAL for a
-   *     namespace alone
+   * @throws FsException EOPNOTSUPP for an unknown namespace, EINVAL for a namespace without a name
    */
   static Name read(Request r, int offset) {
     Name name = Arguments.name(r, offset);
@@ -61,15 +60,15 @@ final class XattrNames {
     return new String(name.bytes(), StandardCharsets.UTF_8).substring(REMOUNT.length());
   }
 
-  /** Trusted attributes are root's, and others do not see their names. */
+  /** Only root sees the names of trusted attributes. */
   static boolean isShownTo(int uid, Name name) {
     return uid == 0 || !isIn(name, TRUSTED);
   }
 
   /**
-   * The same for a name that is to be changed.
+   * Like {@link #read}, for an attribute that is to be set or removed.
    *
-   * @throws FsException EPERM for what is made up here
+   * @throws FsException EPERM for a virtual attribute
    */
   static Name readForChange(Request r, int offset) {
     Name name = read(r, offset);

@@ -1,8 +1,8 @@
 /**
- * The operations of the kernel, one class each, named after the kernel's: what it asks, put to an
- * {@link io.troupe.gateway.fs.InodeFileSystem}. A node's number is its inode's. Operations keep no
- * state of their own and never wait; what a request carries they take out before they hand it over.
- * Start with {@link io.troupe.fuse.ops.Operations}, the table.
+ * The FUSE operations, one class per opcode. Each translates a request into calls of an {@link
+ * io.troupe.gateway.fs.InodeFileSystem}. Node ids are inode numbers. Operations are stateless and
+ * never block, and they decode a request's arguments before they hand it off. Start with the
+ * dispatch table, {@link io.troupe.fuse.ops.Operations}.
  */
 @NullMarked
 package io.troupe.fuse.ops;

@@ -17,7 +17,7 @@ import java.lang.foreign.MemorySegment;
 public final class Attr {
   public static final int BYTES = 88;
 
-  /** What st_blksize says: programs read and write in such pieces at least. */
+  /** The value of st_blksize, which programs use as their minimum I/O size. */
   static final int PREFERRED_IO_BYTES = 4096;
 
   private Attr() {}
@@ -26,7 +26,7 @@ public final class Attr {
     write(s, at, a, a.sizeBytes());
   }
 
-  /** The same of a file that takes more or less space than its size. */
+  /** Encodes the attributes of a file whose allocated size differs from its length. */
   public static void write(MemorySegment s, long at, Attributes a, long allocatedBytes) {
     Fields.u64(s, at, a.inode());
     Fields.u64(s, at + 8, a.sizeBytes());
@@ -46,7 +46,7 @@ public final class Attr {
     Fields.u32(s, at + 84, 0);
   }
 
-  /** The attributes written; the truncate epoch does not travel and is 0. */
+  /** Decodes the attributes. The truncate epoch is not encoded, and is 0. */
   public static Attributes read(MemorySegment s, long at) {
     return new Attributes(
         Fields.u64(s, at),

@@ -4,7 +4,7 @@ import io.troupe.actors.fs.Attributes;
 import java.lang.foreign.MemorySegment;
 
 /**
- * The answer to GETATTR and SETATTR, {@code fuse_attr_out}.
+ * The reply to GETATTR and SETATTR, {@code fuse_attr_out}.
  *
  * <pre>
  *   0            8               12      16

@@ -10,7 +10,7 @@ import java.lang.foreign.MemorySegment;
  *   | flags | mode | umask | open flags | name … NUL |
  * </pre>
  *
- * The flags read like those of {@link OpenIn}; the umask is the server's to take off the mode.
+ * The flags are those of {@link OpenIn}. The server applies the umask to the mode.
  */
 public final class CreateIn {
   public static final int BYTES = 16;

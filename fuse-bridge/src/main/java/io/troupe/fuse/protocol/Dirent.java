@@ -4,26 +4,26 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
 /**
- * One entry of a listing, {@code fuse_dirent}. In READDIRPLUS an {@link EntryOut} comes before it.
+ * One entry of a listing, {@code fuse_dirent}. In READDIRPLUS an {@link EntryOut} precedes it.
  *
  * <pre>
  *   0     8        16            20     24
  *   | ino | offset | name length | type | name … | zeros to a multiple of 8 |
  * </pre>
  *
- * The offset is where the listing goes on behind this entry.
+ * The offset is the position at which the listing resumes after this entry.
  */
 public final class Dirent {
   private static final int NAME = 24;
 
   private Dirent() {}
 
-  /** Room that an entry takes. */
+  /** Returns the padded size of an entry. */
   public static int bytes(int nameLength) {
     return (NAME + nameLength + 7) & ~7;
   }
 
-  /** Writes one; the room behind the name is cleared. */
+  /** Encodes an entry and zeroes its padding. */
   public static void write(
       MemorySegment s, long at, long inode, long offset, int type, byte[] name) {
     Fields.u64(s, at, inode);
@@ -31,7 +31,7 @@ public final class Dirent {
     Fields.u32(s, at + 16, name.length);
     Fields.u32(s, at + 20, type);
     if (name.length > 0) {
-      // Padding lies in the last eight bytes; the name then covers what is not padding.
+      // All padding is in the last eight bytes. The name then overwrites the rest of them.
       Fields.u64(s, at + bytes(name.length) - 8, 0);
     }
     MemorySegment.copy(name, 0, s, ValueLayout.JAVA_BYTE, at + NAME, name.length);

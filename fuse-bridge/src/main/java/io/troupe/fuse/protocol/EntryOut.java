@@ -4,14 +4,14 @@ import io.troupe.actors.fs.Attributes;
 import java.lang.foreign.MemorySegment;
 
 /**
- * A name and the inode it leads to, {@code fuse_entry_out}.
+ * The inode that a name resolves to, {@code fuse_entry_out}.
  *
  * <pre>
  *   0        8            16            24           32               36              40
  *   | nodeid | generation | entry valid | attr valid | entry valid ns | attr valid ns | attr |
  * </pre>
  *
- * The generation is always 0: inode numbers are never used again.
+ * The generation is always 0, because inode numbers are never reused.
  */
 public final class EntryOut {
   public static final int BYTES = 40 + Attr.BYTES;
@@ -36,12 +36,12 @@ public final class EntryOut {
     Attr.write(s, at + ATTR, a, allocatedBytes);
   }
 
-  /** Gives one that was written the number which the kernel has for its inode. */
+  /** Replaces the inode number in an encoded entry with the kernel's node id. */
   public static void renumber(MemorySegment s, long at, Roots roots) {
     Fields.u64(s, at, roots.nodeOf(nodeId(s, at)));
   }
 
-  /** Says that there is no such name, in a way that the kernel remembers for that long. */
+  /** Encodes a negative entry, which the kernel caches for the given time. */
   public static void writeAbsent(MemorySegment s, long at, Validity entry) {
     s.asSlice(at, BYTES).fill((byte) 0);
     Fields.u64(s, at + 16, entry.seconds());

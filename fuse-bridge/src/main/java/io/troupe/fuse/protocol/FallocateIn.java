@@ -14,7 +14,7 @@ public final class FallocateIn {
   /** {@code FALLOC_FL_KEEP_SIZE}. */
   public static final int KEEP_SIZE = 1;
 
-  /** {@code FALLOC_FL_PUNCH_HOLE}; the kernel has it come with {@link #KEEP_SIZE} only. */
+  /** {@code FALLOC_FL_PUNCH_HOLE}; the kernel sends it only with {@link #KEEP_SIZE}. */
   public static final int PUNCH_HOLE = 1 << 1;
 
   /** {@code FALLOC_FL_ZERO_RANGE}. */

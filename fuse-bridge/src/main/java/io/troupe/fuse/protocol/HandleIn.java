@@ -3,8 +3,8 @@ package io.troupe.fuse.protocol;
 import java.lang.foreign.MemorySegment;
 
 /**
- * RELEASE, FLUSH and FSYNC begin with the handle. FLUSH tells whose locks go, {@code
- * fuse_flush_in}. FSYNC has flags, {@code fuse_fsync_in}.
+ * The bodies of RELEASE, FLUSH and FSYNC, which begin with the handle. {@code fuse_flush_in} adds
+ * the owner whose locks are released, and {@code fuse_fsync_in} adds flags.
  *
  * <pre>
  *   0        8             12        16
@@ -25,7 +25,7 @@ public final class HandleIn {
     return Fields.u64(s, at);
   }
 
-  /** Of FLUSH alone. */
+  /** Valid only for FLUSH. */
   public static long lockOwner(MemorySegment s, long at) {
     return Fields.u64(s, at + 16);
   }

@@ -1,6 +1,6 @@
 package io.troupe.fuse.protocol;
 
-/** What kernel and server agree on in INIT. */
+/** The feature flags that kernel and server negotiate in INIT. */
 public final class InitFlags {
   public static final long ASYNC_READ = 1L;
   public static final long POSIX_LOCKS = 1L << 1;
@@ -8,7 +8,7 @@ public final class InitFlags {
   public static final long EXPORT_SUPPORT = 1L << 4;
   public static final long BIG_WRITES = 1L << 5;
 
-  /** The server takes the umask off, where a directory has no default ACL. */
+  /** The server applies the umask, unless the directory has a default ACL. */
   public static final long DONT_MASK = 1L << 6;
 
   public static final long FLOCK_LOCKS = 1L << 10;
@@ -18,7 +18,7 @@ public final class InitFlags {
   public static final long ASYNC_DIO = 1L << 15;
   public static final long PARALLEL_DIROPS = 1L << 18;
 
-  /** The kernel asks for access control lists, and checks permissions by them. */
+  /** The kernel fetches and enforces ACLs. */
   public static final long POSIX_ACL = 1L << 20;
 
   public static final long ABORT_ERROR = 1L << 21;
@@ -31,7 +31,7 @@ public final class InitFlags {
   /** Handles with {@link OpenOut#DIRECT_IO} allow shared mappings. From Linux 6.6. */
   public static final long DIRECT_IO_ALLOW_MMAP = 1L << 36;
 
-  /** Only offered: it sends requests again that were not answered. From Linux 6.9. */
+  /** The kernel can resend unanswered requests. Only offered, never requested. From Linux 6.9. */
   public static final long HAS_RESEND = 1L << 39;
 
   private InitFlags() {}

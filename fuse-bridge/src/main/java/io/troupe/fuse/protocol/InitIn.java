@@ -3,22 +3,22 @@ package io.troupe.fuse.protocol;
 import java.lang.foreign.MemorySegment;
 
 /**
- * What the kernel offers, {@code fuse_init_in}.
+ * The kernel's INIT offer, {@code fuse_init_in}.
  *
- * @param flags both words
+ * @param flags both 32-bit flag words
  */
 public record InitIn(int major, int minor, int maxReadAheadBytes, long flags) {
   private static final int WITH_SECOND_WORD = 20;
 
   /**
-   * Reads one.
+   * Decodes the offer.
    *
    * <pre>
    *   0       4       8               12      16       20
    *   | major | minor | max readahead | flags | flags2 | … |
    * </pre>
    *
-   * @param length of the body; kernels before 5.17 send 16 bytes
+   * @param length the body length; kernels before 5.17 send 16 bytes
    */
   public static InitIn read(MemorySegment s, long at, int length) {
     long flags = Integer.toUnsignedLong(Fields.u32(s, at + 12));

@@ -3,7 +3,7 @@ package io.troupe.fuse.protocol;
 import java.lang.foreign.MemorySegment;
 
 /**
- * What the server wants, {@code fuse_init_out}.
+ * The server's INIT reply, {@code fuse_init_out}.
  *
  * <pre>
  *   0       4       8               12      16               18           20          24
@@ -12,10 +12,10 @@ import java.lang.foreign.MemorySegment;
  *   | max pages | map alignment | flags2 | unused |
  * </pre>
  *
- * @param maxBackground asynchronous requests that the kernel has under way at once
- * @param congestion number of those from which on it holds new ones back
- * @param maxWriteBytes payload of a WRITE
- * @param maxPages of one request
+ * @param maxBackground maximum number of asynchronous requests in flight
+ * @param congestion number of such requests at which the kernel throttles new ones
+ * @param maxWriteBytes maximum payload of a WRITE
+ * @param maxPages maximum number of pages per request
  */
 public record InitOut(
     int major,

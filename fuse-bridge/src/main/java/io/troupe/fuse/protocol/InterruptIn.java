@@ -2,7 +2,7 @@ package io.troupe.fuse.protocol;
 
 import java.lang.foreign.MemorySegment;
 
-/** INTERRUPT, {@code fuse_interrupt_in}: the number of the request that is concerned. */
+/** INTERRUPT, {@code fuse_interrupt_in}: the id of the interrupted request. */
 public final class InterruptIn {
   private InterruptIn() {}
 

@@ -5,9 +5,9 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
 /**
- * A word to the kernel that a name is not as it was, {@code fuse_notify_inval_entry_out}. In front
- * goes a {@link ReplyHeader} with {@link #CODE} as error and 0 as unique. The kernel takes the lock
- * of the directory for it.
+ * A notification that invalidates a cached name, {@code fuse_notify_inval_entry_out}. It follows a
+ * {@link ReplyHeader} with {@link #CODE} as error and 0 as unique. The kernel locks the directory
+ * to process it.
  *
  * <pre>
  *   0               8                 12          16
@@ -17,7 +17,9 @@ import java.lang.foreign.ValueLayout;
 public final class InvalEntryOut {
   public static final int CODE = 3;
 
-  /** It asks again before the next use, and leaves alone what is mounted there. From Linux 6.2. */
+  /**
+   * The kernel revalidates the name before its next use, and keeps mounts on it. From Linux 6.2.
+   */
   public static final int EXPIRE_ONLY = 1;
 
   private static final int NAME = 16;

@@ -3,17 +3,16 @@ package io.troupe.fuse.protocol;
 import java.lang.foreign.MemorySegment;
 
 /**
- * A word to the kernel that nobody asked for: what it knows of an inode is out of date, {@code
- * fuse_notify_inval_inode_out}. In front goes a {@link ReplyHeader} with {@link #CODE} as error and
- * 0 as unique.
+ * A notification that invalidates a cached inode, {@code fuse_notify_inval_inode_out}. It follows a
+ * {@link ReplyHeader} with {@link #CODE} as error and 0 as unique.
  *
  * <pre>
  *   0           8              16
  *   | inode u64 | offset (i64) | length (i64) |
  * </pre>
  *
- * A negative offset means attributes alone, which takes no lock of the inode; else pages of that
- * range too.
+ * A negative offset invalidates only the attributes, which takes no inode lock. Otherwise the pages
+ * in the range are invalidated too.
  */
 public final class InvalInodeOut {
   public static final int BYTES = 24;
@@ -21,7 +20,10 @@ public final class InvalInodeOut {
 
   private InvalInodeOut() {}
 
-  /** All pages behind the offset. The kernel waits for those that it is reading or writing. */
+  /**
+   * Encodes an invalidation of all pages from the offset on. The kernel waits for pages with I/O in
+   * flight.
+   */
   public static void write(MemorySegment s, long at, long inode, long offset) {
     Fields.u64(s, at, inode);
     Fields.u64(s, at + 8, offset);

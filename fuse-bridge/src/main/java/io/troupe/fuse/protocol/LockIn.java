@@ -47,7 +47,7 @@ public final class LockIn {
     return Fields.u32(s, at + 36);
   }
 
-  /** Of flock(2), not of fcntl(2). */
+  /** Whether the lock comes from flock(2) rather than fcntl(2). */
   public static boolean isFlock(MemorySegment s, long at) {
     return (Fields.u32(s, at + 40) & FLOCK) != 0;
   }

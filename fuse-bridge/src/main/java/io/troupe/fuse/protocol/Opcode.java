@@ -46,7 +46,7 @@ public final class Opcode {
   public static final int TMPFILE = 51;
   public static final int STATX = 52;
 
-  /** Above every number that a kernel of today sends, except those of CUSE. */
+  /** Greater than every opcode of current kernels, except those of CUSE. */
   public static final int LIMIT = 64;
 
   private Opcode() {}
@@ -102,8 +102,8 @@ public final class Opcode {
   }
 
   /**
-   * Whether a request asks for an entry that is to be there already: only then can a name be what
-   * is missing. All others name inodes by number, or make an entry.
+   * Whether the operation needs an existing name, so that ENOENT can refer to that name. All others
+   * address inodes by number or create an entry.
    */
   public static boolean wantsEntry(int opcode) {
     return switch (opcode) {

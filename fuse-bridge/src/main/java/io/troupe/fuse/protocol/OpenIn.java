@@ -11,7 +11,7 @@ import java.lang.foreign.MemorySegment;
  * </pre>
  */
 public final class OpenIn {
-  /** Set-user-id and set-group-id go away with this open, which cuts the file. */
+  /** This truncating open must clear setuid and setgid. */
   public static final int KILL_SUIDGID = 1;
 
   private static final int O_ACCMODE = 3;
@@ -36,12 +36,12 @@ public final class OpenIn {
     return (flags & O_ACCMODE) == 0;
   }
 
-  /** Only what is open so can be mapped for changes. */
+  /** Only such a handle permits a shared writable mapping. */
   public static boolean isReadWrite(int flags) {
     return (flags & O_ACCMODE) == O_RDWR;
   }
 
-  /** Whether reading is to be seen by the access time: O_NOATIME says that it is not. */
+  /** Whether the open updates the access time: it is read-only and lacks O_NOATIME. */
   public static boolean marksAccess(int flags) {
     return isReadOnly(flags) && (flags & O_NOATIME) == 0;
   }

@@ -3,7 +3,7 @@ package io.troupe.fuse.protocol;
 import java.lang.foreign.MemorySegment;
 
 /**
- * The answer to OPEN and OPENDIR and the end of that to CREATE, {@code fuse_open_out}.
+ * The reply to OPEN and OPENDIR, and the last part of the reply to CREATE, {@code fuse_open_out}.
  *
  * <pre>
  *   0            8            12
@@ -16,7 +16,7 @@ public final class OpenOut {
   /** Reads and writes on this handle bypass the page cache. */
   public static final int DIRECT_IO = 1;
 
-  /** The pages that the kernel has of the file stay. */
+  /** The kernel keeps its cached pages of the file. */
   public static final int KEEP_CACHE = 1 << 1;
 
   /** No FLUSH when this handle is closed. */

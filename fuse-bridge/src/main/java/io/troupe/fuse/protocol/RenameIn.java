@@ -26,7 +26,7 @@ public final class RenameIn {
     return Fields.u64(s, at);
   }
 
-  /** Of RENAME2: as given to renameat2(2). */
+  /** Returns the flags of renameat2(2). Valid only for RENAME2. */
   public static int flags(MemorySegment s, long at) {
     return Fields.u32(s, at + 8);
   }

@@ -3,7 +3,7 @@ package io.troupe.fuse.protocol;
 import java.lang.foreign.MemorySegment;
 
 /**
- * What every reply starts with, {@code fuse_out_header}.
+ * The header of every reply, {@code fuse_out_header}.
  *
  * <pre>
  *   0        4       8            16
@@ -16,9 +16,9 @@ public final class ReplyHeader {
   private ReplyHeader() {}
 
   /**
-   * Writes one.
+   * Encodes a header.
    *
-   * @param length of the whole reply, header included
+   * @param length the length of the reply, including the header
    * @param error 0, or a negative error number
    */
   public static void write(MemorySegment s, long at, int length, int error, long unique) {

@@ -3,7 +3,7 @@ package io.troupe.fuse.protocol;
 import java.lang.foreign.MemorySegment;
 
 /**
- * What every request starts with, {@code fuse_in_header}.
+ * The header of every request, {@code fuse_in_header}.
  *
  * <pre>
  *   0        4        8            16           24    28    32    36
@@ -15,7 +15,7 @@ public final class RequestHeader {
 
   private RequestHeader() {}
 
-  /** Of the whole request, header included. */
+  /** Returns the length of the request, including the header. */
   public static int length(MemorySegment s, long at) {
     return Fields.u32(s, at);
   }
@@ -40,12 +40,12 @@ public final class RequestHeader {
     return Fields.u32(s, at + 28);
   }
 
-  /** The thread that asks; 0 where this process does not see it. */
+  /** Returns the caller's thread id, or 0 if it is outside this process's PID namespace. */
   public static int pid(MemorySegment s, long at) {
     return Fields.u32(s, at + 32);
   }
 
-  /** Writes one, as the kernel does: for transports that are not the kernel. */
+  /** Encodes a header as the kernel does, for fake transports. */
   public static void write(
       MemorySegment s,
       long at,

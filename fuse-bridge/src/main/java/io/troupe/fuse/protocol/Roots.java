@@ -4,19 +4,21 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 
 /**
- * The kernel's numbers of inodes: the same as ours, but for the root of a mount that has a second
- * one. Linux makes the first before it knows that there are access control lists, and asks for that
- * of it at each path of anybody but its owner: a tenth of the speed for stat(2). So root mounts out
- * of sight, and binds a second root to where the mount is wanted.
+ * Maps inode numbers to the kernel's node ids. They are equal, except for the root of a mount with
+ * {@link #TWO} root inodes.
+ *
+ * <p>Linux creates the first root before ACL support is negotiated, and then requests its ACL on
+ * every path lookup by any user but the owner, which makes stat(2) ten times slower. So the
+ * superuser mounts on a temporary directory, and bind-mounts a second root on the mount point.
  */
 public enum Roots {
   ONE,
   TWO;
 
-  /** In the first root; {@code findmnt} shows it. */
+  /** The name of the second root within the first; {@code findmnt} shows it. */
   public static final String SECOND_NAME = "@";
 
-  /** No partition has an inode 0. */
+  /** An unused number, because no partition has an inode 0. */
   private static final long SECOND = 1L << PartitionId.INODE_BITS;
 
   public static long inodeOf(long node) {

@@ -25,7 +25,7 @@ public final class SeekIn {
     return Fields.u64(s, at + 8);
   }
 
-  /** {@link #DATA} or {@link #HOLE}; with others the kernel helps itself. */
+  /** Returns {@link #DATA} or {@link #HOLE}. The kernel handles the other values itself. */
   public static int whence(MemorySegment s, long at) {
     return Fields.u32(s, at + 16);
   }

@@ -3,7 +3,7 @@ package io.troupe.fuse.protocol;
 import java.lang.foreign.MemorySegment;
 
 /**
- * What SETATTR changes, {@code fuse_setattr_in}.
+ * SETATTR, {@code fuse_setattr_in}.
  *
  * <pre>
  *   0       4     8    16     24     32      40      48      56      60      64      68     72    76    80    84    88
@@ -20,19 +20,19 @@ public final class SetAttrIn {
   public static final int ATIME = 1 << 4;
   public static final int MTIME = 1 << 5;
 
-  /** It is asked for by an open file, not by a name. */
+  /** The call was made on an open file, not on a path. */
   public static final int HANDLE = 1 << 6;
 
   public static final int ATIME_NOW = 1 << 7;
   public static final int MTIME_NOW = 1 << 8;
   public static final int CTIME = 1 << 10;
 
-  /** Set-user-id and set-group-id go away with this change. */
+  /** This change must clear setuid and setgid. */
   public static final int KILL_SUIDGID = 1 << 11;
 
   private SetAttrIn() {}
 
-  /** Which of the fields count: the constants of this class. */
+  /** Returns the mask of valid fields, made of this class's constants. */
   public static int valid(MemorySegment s, long at) {
     return Fields.u32(s, at);
   }

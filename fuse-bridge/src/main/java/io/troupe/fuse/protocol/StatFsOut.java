@@ -3,7 +3,7 @@ package io.troupe.fuse.protocol;
 import java.lang.foreign.MemorySegment;
 
 /**
- * The answer to STATFS, {@code fuse_kstatfs}.
+ * The reply to STATFS, {@code fuse_kstatfs}.
  *
  * <pre>
  *   0        8             16           24      32           40      44        48              52   80

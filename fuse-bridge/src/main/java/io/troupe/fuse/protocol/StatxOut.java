@@ -6,14 +6,14 @@ import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
 /**
- * The answer to STATX, {@code fuse_statx_out}: what GETATTR tells, and when the inode was made.
+ * The reply to STATX, {@code fuse_statx_out}: the attributes of GETATTR and the birth time.
  *
  * <pre>
  *   0            8               12      16      32
  *   | attr valid | attr valid ns | flags | spare | fuse_statx |
  * </pre>
  *
- * {@code fuse_statx}, from its own beginning; a time is | seconds (i64) | nanos (u32) | 0 |:
+ * {@code fuse_statx}, with relative offsets; a time is | seconds (i64) | nanos (u32) | 0 |:
  *
  * <pre>
  *   0      4         8            16      20    24    28           32    40     48             56
@@ -51,12 +51,12 @@ public final class StatxOut {
     a.btime().ifPresent(t -> time(s, x + 80, t));
     time(s, x + 96, a.ctime());
     time(s, x + 112, a.mtime());
-    // As new_decode_dev() of linux/kdev_t.h takes apart what MKNOD has sent.
+    // Splits the device number from MKNOD like new_decode_dev() in linux/kdev_t.h.
     Fields.u32(s, x + 128, (a.rdev() & 0xfff00) >>> 8);
     Fields.u32(s, x + 132, (a.rdev() & 0xff) | ((a.rdev() >>> 12) & 0xfff00));
   }
 
-  /** When the inode was made; empty where the answer does not tell. */
+  /** Returns the birth time, or empty if the reply has none. */
   public static Optional<FileTime> btime(MemorySegment s, long at) {
     long x = at + STATX;
     return (Fields.u32(s, x) & BTIME) == 0

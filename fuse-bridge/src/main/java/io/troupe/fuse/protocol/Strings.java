@@ -3,13 +3,13 @@ package io.troupe.fuse.protocol;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
-/** NUL-terminated strings of bytes. */
+/** Reads NUL-terminated byte strings. */
 public final class Strings {
   private Strings() {}
 
   /**
-   * The bytes from {@code at} up to the first NUL, or up to {@code end} where there is none. The
-   * next string starts at {@code at + length + 1}.
+   * Returns the bytes from {@code at} up to the first NUL, or up to {@code end} if there is none.
+   * The next string starts at {@code at + length + 1}.
    */
   public static byte[] read(MemorySegment s, long at, long end) {
     long stop = at;

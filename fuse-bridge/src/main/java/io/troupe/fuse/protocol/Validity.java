@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * For how long the kernel may use an answer without asking again.
+ * The time for which the kernel may cache a reply.
  *
  * @param seconds not negative
  * @param nanos 0..999,999,999

@@ -49,8 +49,8 @@ public final class WriteIn {
   }
 
   /**
-   * Whether it belongs behind the end of the file, wherever that is: the offset is the end that the
-   * kernel knows. Not of what comes from mapped pages.
+   * Whether the data belongs at the current end of the file; the offset is only the end that the
+   * kernel knows. False for write-back of mapped pages.
    */
   public static boolean appends(MemorySegment s, long at) {
     return (Fields.u32(s, at + 32) & O_APPEND) != 0 && (Fields.u32(s, at + 20) & CACHE) == 0;

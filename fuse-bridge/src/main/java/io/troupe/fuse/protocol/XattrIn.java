@@ -30,17 +30,17 @@ public final class XattrIn {
 
   private XattrIn() {}
 
-  /** Of the value to set, or of the room for the answer. */
+  /** Returns the size of the value to set, or of the caller's result buffer. */
   public static int size(MemorySegment s, long at) {
     return Fields.u32(s, at);
   }
 
-  /** Of SETXATTR: as given to setxattr(2). */
+  /** Returns the flags of setxattr(2). Valid only for SETXATTR. */
   public static int flags(MemorySegment s, long at) {
     return Fields.u32(s, at + 4);
   }
 
-  /** Of SETXATTR with SETXATTR_EXT, for an access control list: set-group-id goes with it. */
+  /** Whether setting this ACL must clear setgid. Valid only for SETXATTR with SETXATTR_EXT. */
   public static boolean killsSetGid(MemorySegment s, long at) {
     return (Fields.u32(s, at + 8) & KILL_SGID) != 0;
   }

@@ -1,8 +1,8 @@
 /**
- * The kernel's FUSE protocol, version 7.31 and later: opcodes, flags and the layout of what goes
- * over {@code /dev/fuse}, as in {@code include/uapi/linux/fuse.h}. Everything is in the byte order
- * of the machine. Codecs are static, work at an offset of a segment and know nothing of transport
- * or file systems. Start with {@link io.troupe.fuse.protocol.RequestHeader}.
+ * The kernel's FUSE protocol, version 7.31 and later: opcodes, flags and message layouts, as in
+ * {@code include/uapi/linux/fuse.h}. All fields are in native byte order. Codecs are static, work
+ * at an offset in a segment, and depend on neither transport nor file system. Start with {@link
+ * io.troupe.fuse.protocol.RequestHeader}.
  */
 @NullMarked
 package io.troupe.fuse.protocol;

@@ -14,27 +14,29 @@ public interface Channel extends AutoCloseable {
   /**
    * Waits for the next request.
    *
-   * @param capacity in bytes; must hold the largest request that was agreed on
-   * @return its length, or {@link #END}
-   * @throws IOException if the channel is out of order
+   * @param capacity the buffer size in bytes; must hold the largest negotiated request
+   * @return the request's length, or {@link #END}
+   * @throws IOException if the read fails
    */
   int receive(long address, int capacity, CallState state) throws IOException;
 
   /**
    * Sends a whole reply.
    *
-   * @return 0, or a negative error number: {@code -ENOENT} if nobody waits for the reply any more
+   * @return 0, or a negative error number: {@code -ENOENT} if the request has been aborted
    */
   int send(long address, int length, CallState state);
 
-  /** The same where it may be closed meanwhile, and its descriptor be that of something else. */
+  /**
+   * Like {@link #send}, but safe if the channel has been closed and its descriptor number reused.
+   */
   default int sendLate(long address, int length, CallState state) {
     return send(address, length, state);
   }
 
   /**
-   * Ends it while replies may still come, which then go nowhere. With its last channel the kernel
-   * ends the connection of a mount, and whoever waits for an answer gets ENOTCONN.
+   * Disconnects the channel, and discards later replies. With the last channel, the kernel ends the
+   * mount's connection, and waiting calls fail with ENOTCONN.
    */
   void silence();
 

@@ -6,7 +6,7 @@ import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A descriptor of {@code /dev/fuse}: one read(2) a request, one write(2) a reply. */
+/** A descriptor of {@code /dev/fuse}, with one read(2) per request and one write(2) per reply. */
 public final class DeviceChannel implements Channel {
   public static final String DEVICE = "/dev/fuse";
 
@@ -28,15 +28,15 @@ public final class DeviceChannel implements Channel {
     this.fd = fd;
   }
 
-  /** Of a descriptor that is mounted already; the channel closes it. */
+  /** Wraps the descriptor of an existing mount, and takes ownership of it. */
   public static DeviceChannel of(int fd) {
     return new DeviceChannel(fd);
   }
 
   /**
-   * Opens the device, for a mount to come.
+   * Opens the device for a new mount.
    *
-   * @throws IOException with the cause in words
+   * @throws IOException with a description of the cause
    */
   public static DeviceChannel open() throws IOException {
     return new DeviceChannel(openDevice());
@@ -71,7 +71,7 @@ public final class DeviceChannel implements Channel {
     return fd;
   }
 
-  /** For the options of mount(2). */
+  /** Returns the descriptor, for the options of mount(2). */
   public int fd() {
     return fd;
   }
@@ -84,7 +84,7 @@ public final class DeviceChannel implements Channel {
         return (int) n;
       }
       switch ((int) -n) {
-        // ENOENT: the request was taken back while it was being read.
+        // ENOENT: the request was aborted while it was being read.
         case ENOENT, EINTR, EAGAIN -> {}
         case ENODEV, ECONNABORTED -> {
           return END;

@@ -4,8 +4,8 @@ package io.troupe.fuse.transport;
 @FunctionalInterface
 public interface Handler {
   /**
-   * Serves one: replies to it, says that it gets no reply, or hands it over with {@link
-   * Request#answer} as its last step. Called by reader threads, must not wait.
+   * Replies to a request, marks it as needing no reply, or passes it to {@link Request#answer} as
+   * the last step. Runs on reader threads and must not block.
    */
   void handle(Request request);
 }

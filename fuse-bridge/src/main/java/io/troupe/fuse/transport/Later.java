@@ -8,18 +8,18 @@ import java.lang.foreign.MemorySegment;
 import java.util.function.ObjLongConsumer;
 
 /**
- * The reply that is still to be given to a request whose memory is in use for others: that of a
- * lock that may be free in a second or in a year.
+ * A pending reply that holds no request buffer, such as that of a lock request, which may wait
+ * indefinitely.
  *
- * @param unique names the request, also to who takes it back
+ * @param unique the request id, which INTERRUPT also uses
  */
 public record Later(Channel channel, long unique) {
-  /** False if nobody waits for it any more. */
+  /** Sends an empty success reply. Returns false if the request has been aborted. */
   public boolean done() {
     return reply(0, 0, (m, at) -> {});
   }
 
-  /** Success, with a body that is written to where it is told. */
+  /** Sends a success reply. The callback writes the body at the given offset. */
   public void reply(int bodyBytes, ObjLongConsumer<MemorySegment> body) {
     boolean unused = reply(0, bodyBytes, body);
   }

@@ -25,8 +25,8 @@ import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Tells the kernel what nobody has asked for. For names and pages it waits until requests are
- * answered that have them locked: those are told by threads of their own. Thread-safe.
+ * Sends unsolicited FUSE notifications. Invalidating a name or page blocks while a pending request
+ * holds its lock, so those notifications use separate threads. Thread-safe.
  */
 public final class Notifier {
   /** Each can wait for a request in flight; further notifications take turns. */
@@ -60,12 +60,12 @@ public final class Notifier {
         full);
   }
 
-  /** How the kernel numbers inodes; to be told before all else. */
+  /** Sets the root inode numbering. Must be called before the first notification. */
   public void number(Roots as) {
     roots = as;
   }
 
-  /** The directory that the mount shows; likewise. */
+  /** Sets the directory that is the mount's root. Must be called before the first notification. */
   public void rootIs(long inode) {
     root = inode;
   }
@@ -78,15 +78,18 @@ public final class Notifier {
     return roots;
   }
 
-  /** Until then, and after the end, the kernel has nothing to be told of. */
+  /**
+   * Starts sending. Notifications before this call or after {@link #end} are unnecessary and
+   * ignored.
+   */
   public void begin(Channel to) {
     channel = Optional.of(to);
   }
 
   /**
-   * It drops an inode's attributes and access control lists; does not wait.
+   * Invalidates an inode's attributes and ACLs, without blocking.
    *
-   * @return false where it does not have the inode, or not yet
+   * @return false if the kernel does not have the inode, or not yet
    */
   public boolean attributes(long inode) {
     return send(
@@ -97,9 +100,9 @@ public final class Notifier {
   }
 
   /**
-   * It drops a name.
+   * Invalidates a name.
    *
-   * @param flags of {@link InvalEntryOut}
+   * @param flags see {@link InvalEntryOut}
    * @return whether the kernel has found the name
    */
   public CompletableFuture<Boolean> name(long directory, Name name, int flags) {
@@ -141,9 +144,9 @@ public final class Notifier {
   }
 
   /**
-   * It drops all pages behind an offset, and the attributes with them.
+   * Invalidates the attributes and all pages from an offset on.
    *
-   * @param from asked when that begins
+   * @param from evaluated just before the notification
    */
   CompletableFuture<Void> pages(long inode, LongSupplier from) {
     return CompletableFuture.runAsync(
@@ -157,7 +160,10 @@ public final class Notifier {
         atOnce);
   }
 
-  /** It sends all requests once more that were read and not answered; false where it cannot. */
+  /**
+   * Asks the kernel to resend all requests that were read but not answered. Returns false if it
+   * cannot.
+   */
   public boolean resend() {
     return send(RESEND, 0, (m, at) -> {}) == 0;
   }
@@ -185,7 +191,9 @@ public final class Notifier {
     }
   }
 
-  /** Sends nothing more. True when no thread uses the channel any more. */
+  /**
+   * Stops sending. Returns whether all threads have stopped using the channel within the timeout.
+   */
   public boolean end(Duration limit) throws InterruptedException {
     channel = Optional.empty();
     return use.tryWriteLock(limit.toNanos(), TimeUnit.NANOSECONDS) != 0;

@@ -6,9 +6,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Has the kernel drop pages that it took for a file's and that are not. It waits for each page that
- * a READ or WRITE is under way for, and these for a reader of this mount: so that is done behind
- * the reply. Thread-safe.
+ * Invalidates stale pages in the kernel. This is asynchronous, because the kernel waits for each
+ * page with a READ or WRITE in flight, and those need a reader thread of this mount. Thread-safe.
  */
 public final class PageDrops {
   private static final class Drop {
@@ -19,14 +18,14 @@ public final class PageDrops {
 
   private final Notifier notifier;
 
-  /** The last of each inode. A file has at most one more, which is begun. */
+  /** The latest drop of each inode. At most one earlier drop exists, and it has already started. */
   private final Map<Long, Drop> last = new ConcurrentHashMap<>();
 
   public PageDrops(Notifier notifier) {
     this.notifier = notifier;
   }
 
-  /** All behind that offset, and the attributes with them, some time after this call. */
+  /** Schedules the invalidation of the attributes and of all pages from that offset on. */
   public void drop(long inode, long from) {
     Drop d = new Drop();
     CompletionStage<Void> before;
@@ -59,7 +58,7 @@ public final class PageDrops {
     return last.containsKey(inode);
   }
 
-  /** Completes when the kernel has none of the pages of an inode that it was to drop by now. */
+  /** Completes when all drops requested so far for the inode have finished. */
   public CompletionStage<Void> dropped(long inode) {
     Drop d = last.get(inode);
     return d == null ? CompletableFuture.completedFuture(null) : d.done;

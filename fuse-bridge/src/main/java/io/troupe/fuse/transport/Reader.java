@@ -54,9 +54,9 @@ public final class Reader implements Runnable {
   }
 
   /**
-   * Ends the loop after the next request. Where that is STATFS it is answered with EAGAIN: this
-   * process itself may have sent it to end the loop. Waiting for others with it, it could not be
-   * killed, since the kernel ends a mount with its process and the process with its last call.
+   * Ends the loop after the next request. A STATFS gets EAGAIN, because this process may have sent
+   * it to wake the reader. If that call waited for the cluster, the process could not be killed:
+   * the mount ends only with the process, and the process only when the call returns.
    */
   public void stop() {
     stopping = true;
@@ -71,8 +71,8 @@ public final class Reader implements Runnable {
   }
 
   /**
-   * Serves a single request on the calling thread; false if there is none to come. The handler must
-   * reply at once.
+   * Serves a single request on the calling thread. Returns false if the channel has ended. The
+   * handler must reply synchronously.
    */
   public boolean serveOne() throws IOException, InterruptedException {
     Request request = pool.take();

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A request, its memory, and the way its reply takes; used again and again.
+ * A reusable FUSE request, with its buffer and reply channel.
  *
  * <pre>
  *   0                4016                4080           4096
@@ -35,22 +35,20 @@ import org.slf4j.LoggerFactory;
  *                                        | reply header | body of the reply       |
  * </pre>
  *
- * Requests are read to such a place that the payload of a WRITE starts a page, and replies lie so
- * that the payload of a READ does: the kernel then moves whole pages. The reply lies over the
- * request, so whatever an operation needs of the request it takes out before it writes or hands out
- * the reply's body. (The payload of a WRITE is complete by then, since it is answered after it was
- * stored.)
+ * The payloads of a WRITE request and a READ reply are page-aligned, so that the kernel moves whole
+ * pages. The reply overlaps the request, so an operation must decode its arguments before it writes
+ * or exposes the reply body. (A WRITE is answered only after its payload has been stored.)
  *
- * <p>Ownership: the reader fills it and calls the handler. If the handler replies itself, the
- * reader goes on with the same memory. If it calls {@link #answer}, the stage's thread replies, and
- * of reader and stage the one that is through last gives the memory back. Allocates nothing but
- * what stages need.
+ * <p>Ownership: the reader fills the buffer and calls the handler. If the handler replies
+ * synchronously, the reader reuses the buffer. If it calls {@link #answer}, the thread that
+ * completes the stage replies, and whichever of the two finishes last recycles the buffer. Only the
+ * stages allocate.
  */
 public final class Request {
   /** The largest payload of a READ or WRITE. */
   public static final int MAX_PAYLOAD_BYTES = 1 << 20;
 
-  /** Where the body of a reply is written. */
+  /** The offset of the reply body. */
   public static final int REPLY_BODY = Pages.PAGE_BYTES;
 
   static final int MEMORY_BYTES = Pages.PAGE_BYTES + MAX_PAYLOAD_BYTES;
@@ -58,7 +56,7 @@ public final class Request {
   private static final int START = REPLY_BODY - RequestHeader.BYTES - WriteIn.BYTES;
   private static final int REPLY = REPLY_BODY - ReplyHeader.BYTES;
 
-  /** Header and payload: what most small files are written with, in one. */
+  /** Includes the header. Large enough to write most small files in one request. */
   private static final int MAX_CARRIED_WRITE = 128 << 10;
 
   private static final int ENOENT = 2;
@@ -105,13 +103,13 @@ public final class Request {
     return inodeOf(nodeId);
   }
 
-  /** Of a number that the kernel has. */
+  /** Translates a kernel node id to an inode number. */
   public long inodeOf(long node) {
     long inode = Roots.inodeOf(node);
     return inode == FileId.ROOT_INODE ? root : inode;
   }
 
-  /** The directory that the mount shows. */
+  /** Sets the directory that is the mount's root. */
   public void rootIs(long inode) {
     root = inode;
   }
@@ -121,7 +119,7 @@ public final class Request {
     return nodeId == FileId.ROOT_INODE;
   }
 
-  /** Names it, also when the kernel sends it once more. */
+  /** Returns the request id, which stays the same if the kernel resends the request. */
   public long number() {
     return unique & Long.MAX_VALUE;
   }
@@ -139,22 +137,22 @@ public final class Request {
     return RequestHeader.gid(memory, START);
   }
 
-  /** The thread that asks; 0 where this process does not see it. */
+  /** Returns the caller's thread id, or 0 if it is outside this process's PID namespace. */
   public int pid() {
     return RequestHeader.pid(memory, START);
   }
 
-  /** Where {@link #body()} and {@link #REPLY_BODY} point into. */
+  /** Returns the buffer to which {@link #body()} and {@link #REPLY_BODY} refer. */
   public MemorySegment memory() {
     return memory;
   }
 
-  /** Offset behind the request's header. */
+  /** Returns the offset of the request body. */
   public long body() {
     return START + RequestHeader.BYTES;
   }
 
-  /** Offset behind the request's last byte. */
+  /** Returns the offset just past the request's last byte. */
   public long end() {
     return (long) START + length;
   }
@@ -162,15 +160,16 @@ public final class Request {
   // ---- the reply
 
   /**
-   * Success, with so many bytes at {@link #REPLY_BODY}.
+   * Sends a success reply with that many bytes at {@link #REPLY_BODY}.
    *
-   * @return false if nobody waits for it any more, so that what it hands out is not in use
+   * @return false if the request has been aborted, so that the kernel will not use a handle in the
+   *     reply
    */
   public boolean reply(int bodyBytes) {
     return transmit(0, bodyBytes);
   }
 
-  /** Who learns of each thread that is told ESTALE, before it is. */
+  /** Sets the listener that gets the caller's thread id before an ESTALE reply. */
   public void onStale(IntConsumer thread) {
     staleTold = thread;
   }
@@ -185,15 +184,15 @@ public final class Request {
         };
   }
 
-  /** Success without a body. */
+  /** Sends an empty success reply. */
   public void replyDone() {
     transmit(0, 0);
   }
 
   /**
-   * Failure. ENOENT is for names, and final: where it was an inode number that is not there any
-   * more the kernel hears ESTALE, and walks the path once again. It had looked the name up before
-   * somebody replaced or removed it.
+   * Sends an error. The kernel treats ENOENT as final, so it is sent only for missing names. A
+   * missing inode gives ESTALE: its name was replaced or removed after the lookup, and the kernel
+   * resolves the path again.
    */
   public void fail(Errno errno) {
     boolean stale = errno == Errno.ENOENT && !Opcode.wantsEntry(opcode);
@@ -205,8 +204,8 @@ public final class Request {
   }
 
   /**
-   * Tells the kernel, ahead of the reply, that it must ask for an inode's attributes. Only for
-   * inodes that the kernel holds for this request: it would wait for one that is on its way out.
+   * Invalidates an inode's attributes before the reply. Only for inodes that this request pins,
+   * because the kernel would block on one that it is evicting.
    */
   public void invalidateAttributes(long inode) {
     InvalInodeOut.writeAttributesOnly(memory, REPLY_BODY, inode);
@@ -231,12 +230,12 @@ public final class Request {
     return c != null && c.send(memory.address() + REPLY, bytes, state) == 0;
   }
 
-  /** The reply, for when it is given long after the memory is needed for others. */
+  /** Returns a handle for replying after the buffer has been reused. */
   public Later later() {
     return new Later(Objects.requireNonNull(channel, "no request to reply to"), unique);
   }
 
-  /** The kernel waits for no reply to this one, or not for one of this request. */
+  /** Finishes a request that needs no reply, or whose reply is sent separately. */
   public void noReply() {
     replied = true;
     whenReplied.run();
@@ -245,11 +244,11 @@ public final class Request {
   private static void nothing() {}
 
   /**
-   * Replies when the stage completes: with the answer to its value, or with its failure. The last
-   * thing that a handler does with the request.
+   * Replies when the stage completes, with its value or its error. The handler must not use the
+   * request afterwards.
    */
   public <T> void answer(CompletionStage<Result<T>> stage, Answer<? super T> answer) {
-    // Saves the dependent stage where the value is there at once.
+    // Avoids allocating a dependent stage if the result is already available.
     if (stage instanceof CompletableFuture<Result<T>> future
         && future.isDone()
         && !future.isCompletedExceptionally()) {
@@ -290,17 +289,14 @@ public final class Request {
     }
   }
 
-  /**
-   * A failure that came as an exception gets its error number; what nobody expected one line in the
-   * log and EIO.
-   */
+  /** Replies with the errno of an {@link FsException}. Other exceptions are logged and give EIO. */
   private void crash(Throwable t) {
     Throwable cause = t instanceof CompletionException && t.getCause() != null ? t.getCause() : t;
     if (cause instanceof FsException e && !replied) {
       fail(e.errno());
       return;
     }
-    // One line: whatever it is may happen to every request of a busy mount.
+    // No stack trace, because the failure may affect every request of a busy mount.
     LOG.error("request failed: opcode={} inode={} cause={}", opcode, nodeId, cause.toString());
     LOG.debug("request failed", cause);
     if (!replied) {
@@ -373,9 +369,9 @@ public final class Request {
   }
 
   /**
-   * Whether the reader carries it. What has to be synced on OSDs is carried for close, where that
-   * saves a third of the processor time of an untar, and not for fsync, where it was a tenth
-   * slower. A large write keeps a reader for longer than it takes to wake others.
+   * Whether follow-up tasks run inline on the reader thread. For a close that syncs OSDs, this
+   * saves a third of the CPU time of an untar, but it makes fsync a tenth slower. A large write
+   * would occupy the reader for longer than it takes to wake another thread.
    */
   private boolean isCarried() {
     return switch (opcode) {
@@ -385,7 +381,7 @@ public final class Request {
     };
   }
 
-  /** Has it served; true if the memory is free for the next request of this reader. */
+  /** Runs the handler. Returns whether the reader may reuse the buffer for its next request. */
   boolean serve(Handler handler) {
     try {
       if (isCarried() && Thread.currentThread() instanceof CarryingThread thread) {

@@ -4,8 +4,8 @@ import io.troupe.fuse.protocol.Opcode;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Holds requests back while it is closed. If the process exits meanwhile, the kernel resends them
- * to the next one. One thread closes and opens it.
+ * Blocks requests while it is paused. If the process exits meanwhile, the kernel resends them to
+ * the next one. A single thread pauses and resumes it.
  */
 public final class RequestGate implements Handler {
   private final Handler handler;

@@ -88,16 +88,18 @@ public final class RequestPool implements AutoCloseable {
       request.releaseMemory();
       reserve.push(request);
     }
-    // Readers and whoever waits for all of them wait for the same thing: one more.
+    // Wakes both the readers and the threads that wait for the pool to drain.
     notifyAll();
   }
 
-  /** Waits until all are back; false if that takes longer. */
+  /** Waits until all buffers have been released. Returns false on timeout. */
   public boolean awaitAll(Duration limit) throws InterruptedException {
     return awaitAllBut(0, limit);
   }
 
-  /** The same, except for that many: each running reader holds one. */
+  /**
+   * Like {@link #awaitAll}, but tolerates that many buffers in use: each running reader holds one.
+   */
   public synchronized boolean awaitAllBut(int taken, Duration limit) throws InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
     while (free.size() + taken < active.size()) {
@@ -110,7 +112,7 @@ public final class RequestPool implements AutoCloseable {
     return true;
   }
 
-  /** Gives the memory back. All requests must be back, see {@link #awaitAll}. */
+  /** Frees the memory. All buffers must have been released; see {@link #awaitAll}. */
   @Override
   public void close() {
     synchronized (this) {

@@ -1,12 +1,12 @@
 /**
- * How requests come in and replies go out. A {@link io.troupe.fuse.transport.Channel} is one queue
- * of the kernel; a {@link io.troupe.fuse.transport.Reader} thread sits on it and hands each request
- * to the {@link io.troupe.fuse.transport.Handler} together with its memory.
+ * Receives FUSE requests and sends replies. A {@link io.troupe.fuse.transport.Channel} is one
+ * kernel queue. A {@link io.troupe.fuse.transport.Reader} thread reads it and passes each request,
+ * with its buffer, to the {@link io.troupe.fuse.transport.Handler}.
  *
  * <p>Invariants: a request has one owner at a time and gets at most one reply, on the channel that
- * it came from; the number of requests under way is bounded by the {@link
- * io.troupe.fuse.transport.RequestPool}, and when all are under way readers wait, so that the
- * kernel holds back who calls. Start with {@link io.troupe.fuse.transport.Request}.
+ * it came from. The {@link io.troupe.fuse.transport.RequestPool} bounds the requests in flight.
+ * When it is exhausted, readers wait, and the kernel applies backpressure to callers. Start with
+ * {@link io.troupe.fuse.transport.Request}.
  */
 @NullMarked
 package io.troupe.fuse.transport;

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** When prefetched content may replace the kernel's pages. */
+/** Tests when prefetched content may replace the kernel's pages. */
 final class ShownPagesTest {
   private final Attributes file =
       MemoryFileSystem.inline()

@@ -21,7 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** What one process has noted the next one finds, in the same memory. */
+/** Tests that the next process finds the state that its predecessor recorded in shared memory. */
 final class EstateTest {
   private static final Estate.Mount MOUNT =
       new Estate.Mount(Path.of("/mnt/a b"), 57, 45, 1L << 39, Roots.TWO);

@@ -22,7 +22,7 @@ class ChildrenTest {
                 return List.of();
               }
               List<Boolean> open = List.of(isOpen(kept), isOpen(other));
-              // Nothing else here needs these: one of the JDK's image, one of a jar.
+              // Classes that nothing else loads: one from the JDK image, one from a jar.
               Class.forName("java.util.concurrent.Exchanger");
               Class.forName("org.assertj.core.api.AtomicStampedReferenceAssert");
               return open;

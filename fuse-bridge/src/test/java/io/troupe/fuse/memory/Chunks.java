@@ -4,7 +4,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
 
-/** Native memory in pieces, used again when they are given back, never returned. */
+/** A pool of native memory chunks. Released chunks are reused and never freed. */
 final class Chunks {
   static final int BYTES = 1 << 17;
 

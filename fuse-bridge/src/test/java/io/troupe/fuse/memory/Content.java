@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of a file. What was never written is a hole. Guarded by its own monitor. */
+/** The bytes of a file. Unwritten ranges are holes. Guarded by its own monitor. */
 final class Content {
   private final Chunks chunks;
   private @Nullable MemorySegment[] parts = new @Nullable MemorySegment[0];
@@ -85,7 +85,7 @@ final class Content {
     }
   }
 
-  /** The next part that is there, or is not, as lseek(2) has it. */
+  /** Finds the next data or hole, like SEEK_DATA and SEEK_HOLE of lseek(2). */
   synchronized Optional<Long> seek(long offset, boolean hole) {
     long at = offset;
     while (at < size && (part((int) (at / Chunks.BYTES)) == null) != hole) {

@@ -63,7 +63,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
   private final AtomicLong nextInode = new AtomicLong(ROOT + 1);
   private final AtomicLong nextHandle = new AtomicLong(1);
 
-  /** Nobody else uses it. */
+  /** Locks are local, because there is no other client. */
   private final ClientLocks locks = new ClientLocks(LockPort.NOBODY_ELSE, TIMER);
 
   private MemoryFileSystem(@Nullable Executor executor) {
@@ -81,12 +81,12 @@ public final class MemoryFileSystem implements InodeFileSystem {
     return new MemoryFileSystem(executor);
   }
 
-  /** For tests that nothing is left behind. */
+  /** Returns the number of open handles, for leak checks. */
   public int openHandles() {
     return handles.size();
   }
 
-  /** For tests that nothing is left behind. */
+  /** Returns the number of inodes, for leak checks. */
   public int inodes() {
     return nodes.size();
   }

@@ -32,7 +32,7 @@ final class Node {
   int truncateEpoch;
   byte[] target = {};
 
-  /** Of directories only; the root is its own. */
+  /** Set only for directories. The root is its own parent. */
   @Nullable Node parent;
 
   FileTime atime;

@@ -10,9 +10,9 @@ import java.nio.file.Path;
 import java.util.concurrent.Executors;
 
 /**
- * Mounts a file system in memory: {@code ServeMemory DIRECTORY [key=value ...]} with keys of
- * section {@code troupe.fuse}, and {@code hop=true} to complete requests on another thread. Prints
- * "mounted" when it is there, ends when it is unmounted.
+ * Mounts an in-memory file system. The arguments are {@code DIRECTORY [key=value ...]}, with keys
+ * of section {@code troupe.fuse}, and {@code hop=true} to complete requests on another thread.
+ * Prints "mounted" when ready, and exits after the unmount.
  */
 public final class ServeMemory {
   private ServeMemory() {}

@@ -1,6 +1,6 @@
 /**
- * A complete POSIX file system in memory behind the interface that the bridge serves: for its tests
- * and for measuring it alone. Start with {@link io.troupe.fuse.memory.MemoryFileSystem}; {@link
+ * A complete in-memory POSIX file system, for testing and benchmarking the FUSE bridge in
+ * isolation. Start with {@link io.troupe.fuse.memory.MemoryFileSystem}; {@link
  * io.troupe.fuse.memory.ServeMemory} mounts one from the command line.
  */
 @NullMarked

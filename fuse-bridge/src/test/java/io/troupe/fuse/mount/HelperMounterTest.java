@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The way of users that are not root; the program mounts for root too. */
+/** Tests unprivileged mounting with fusermount3, which also works for root. */
 @Timeout(30)
 @Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT})
 class HelperMounterTest {

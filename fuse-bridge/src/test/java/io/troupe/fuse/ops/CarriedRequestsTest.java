@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Which requests the reader carries: what their handlers set off stays with its thread. */
+/** Tests which requests run their follow-up tasks inline on the reader thread. */
 @Timeout(30)
 class CarriedRequestsTest {
   private final AtomicBoolean carried = new AtomicBoolean();

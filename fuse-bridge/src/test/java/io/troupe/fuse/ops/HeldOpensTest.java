@@ -13,7 +13,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** A name that is replaced between each two questions of the kernel can be opened. */
+/** Tests that a file can be opened even if its name is replaced between any two kernel requests. */
 class HeldOpensTest {
   private static final int THREAD = 7;
   private static final long ROOT = 1;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Requests as the kernel words them, without a kernel. */
+/** Tests the operations with encoded FUSE requests and a fake kernel. */
 @Timeout(30)
 class OperationsTest {
   private static final Validity SECOND = new Validity(1, 0);
@@ -258,7 +258,7 @@ class OperationsTest {
     assertThat(AttrOut.attributes(r.body(), 0).mode()).isEqualTo(0100755);
   }
 
-  /** The caller is in group 2000, and nobody knows of others. */
+  /** The caller is in group 2000, and its supplementary groups are unknown. */
   @Test
   void whoIsNotInTheGroupTakesSetGidFromWhatTheGroupCannotExecute() {
     for (int group : new int[] {6, 2000}) {

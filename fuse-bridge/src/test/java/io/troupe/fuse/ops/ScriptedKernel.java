@@ -19,9 +19,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Plays the kernel: sends requests through a channel in memory, collects what comes back. */
+/** A fake kernel that sends requests through an in-memory channel and collects the replies. */
 final class ScriptedKernel implements AutoCloseable {
-  /** What came back. */
+  /** A reply or notification. */
   record Reply(int error, long unique, MemorySegment body) {}
 
   private static final byte[] END = {};
@@ -40,17 +40,20 @@ final class ScriptedKernel implements AutoCloseable {
     thread.start();
   }
 
-  /** For notifications, which arrive among the replies. */
+  /** Returns a channel for notifications, which arrive among the replies. */
   Channel channel() {
     return new Queues();
   }
 
-  /** What sends answer from now on. */
+  /** Sets the return value of later sends on the channel. */
   void answerSendsWith(int result) {
     sendResult = result;
   }
 
-  /** The thread that asks from now on; 0 at first, as for those that are not seen. */
+  /**
+   * Sets the thread id of later requests. It is initially 0, as for a caller in another PID
+   * namespace.
+   */
   void asksFor(int thread) {
     pid = thread;
   }

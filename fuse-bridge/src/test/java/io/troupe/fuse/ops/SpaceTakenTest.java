@@ -30,7 +30,7 @@ class SpaceTakenTest {
   private Instant now = Instant.EPOCH;
   private final SpaceTaken taken = new SpaceTaken(cluster.fs(), () -> now);
 
-  /** With nothing in it. */
+  /** Creates a file that is one large hole. */
   private Attributes thin(String name) {
     long inode =
         memory

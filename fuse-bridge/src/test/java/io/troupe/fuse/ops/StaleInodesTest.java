@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What the kernel asks by number is ESTALE where it is no more, and ENOENT is for names. */
+/** Tests that a missing inode gives ESTALE, and only a missing name ENOENT. */
 @Timeout(30)
 class StaleInodesTest {
   private static final Validity SECOND = new Validity(1, 0);
@@ -29,7 +29,7 @@ class StaleInodesTest {
 
   private final MemoryFileSystem memory = MemoryFileSystem.inline();
 
-  /** As the cluster has it: what is not there is ENOENT, whatever it was asked by. */
+  /** Like the cluster, returns ENOENT for missing inodes as well as missing names. */
   private final Intercepted cluster =
       new Intercepted(
           memory,
@@ -90,7 +90,10 @@ class StaleInodesTest {
     assertThat(kernel.ask(Opcode.RENAME2, 1, 1L, 0, 0, "f", "g").error()).isEqualTo(ENOENT);
   }
 
-  /** Who was told ESTALE gets the file that its next look-up found, as it is when it is opened. */
+  /**
+   * After ESTALE, a thread opens the file that its next lookup found, with the attributes at open
+   * time.
+   */
   @Test
   void whatIsHeldForALookupIsOpenedAsItIsByThen() {
     long file = newFile();

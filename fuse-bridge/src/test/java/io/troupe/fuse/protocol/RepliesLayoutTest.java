@@ -17,7 +17,7 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
-/** Offsets are those of {@code offsetof} with the kernel's header. */
+/** Checks the reply encoders against the {@code offsetof} values of the kernel's header. */
 class RepliesLayoutTest {
   private static final long AT = 3;
 

@@ -9,7 +9,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** Offsets are those of {@code offsetof} with the kernel's header. */
+/** Checks the request decoders against the {@code offsetof} values of the kernel's header. */
 class RequestsLayoutTest {
   private static final long AT = 5;
 

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A volume in memory. */
+/** Opens NIO file systems on in-memory volumes. */
 final class InMemory {
   private static final TroupeFileSystemProvider PROVIDER = new TroupeFileSystemProvider();
 
@@ -26,7 +26,7 @@ final class InMemory {
     return open(MemoryFileSystem.inline(), 022);
   }
 
-  /** What this process withholds from directories that it makes. */
+  /** Finds this process's umask by creating a directory. */
   static int umaskOf(Path local) throws IOException {
     Path made = Files.createDirectory(local.resolve("of-umask"));
     int mode = Access.bits(Files.getPosixFilePermissions(made));

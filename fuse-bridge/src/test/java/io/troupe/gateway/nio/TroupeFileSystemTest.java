@@ -324,7 +324,7 @@ final class TroupeFileSystemTest {
     }
   }
 
-  /** Nothing is left of the copy, and nothing is missing. */
+  /** No temporary copy remains, and no existing file is lost. */
   @Test
   void aCopyThatFailsLeavesTheTargetAlone() throws IOException {
     Path full = Files.createDirectories(root.resolve("full/of"));

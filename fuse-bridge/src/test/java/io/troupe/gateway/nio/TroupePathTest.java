@@ -19,7 +19,7 @@ import java.util.function.Function;
 import java.util.regex.PatternSyntaxException;
 import org.junit.jupiter.api.Test;
 
-/** Paths, against those of the JDK on Unix. */
+/** Compares Troupe's paths with the JDK's Unix paths. */
 final class TroupePathTest {
   private static final List<String> PARTS = List.of("a", "b", "..", ".", "", "a.txt", "b-");
   private static final String GLOB = "ab.*?{},[]!-^\\/";

@@ -11,9 +11,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Promises and votes of one participant in one cell. They live in memory only; what was forgotten,
- * by a restart or because the cell was idle, is made up for by silence towards rounds that began
- * before {@code since}.
+ * The promises and votes of one participant in one cell. They are kept only in memory. To make up
+ * for state lost by a restart or eviction, the acceptor ignores rounds that began before {@code
+ * since}.
  */
 final class Acceptor {
   private final CellId cell;
@@ -26,16 +26,18 @@ final class Acceptor {
   private Ballot votedIn = Ballot.NONE;
   private @Nullable Lease vote;
 
-  /** A lease of which this participant knows that a majority has voted for it. */
+  /** A lease that this participant knows a majority has voted for. */
   private @Nullable Lease chosen;
 
   private Epoch epoch;
   private long touched;
 
   /**
-   * @param view older ones are closed
-   * @param since rounds that began before get no answer
-   * @param epoch no lease had a higher one, as far as is known
+   * Creates an acceptor without promises or votes.
+   *
+   * @param view all older views are closed
+   * @param since rounds that began earlier get no reply
+   * @param epoch the highest known lease epoch
    */
   Acceptor(CellId cell, Ends ends, long view, Epoch epoch, long since, long now) {
     this.cell = cell;
@@ -60,7 +62,7 @@ final class Acceptor {
     }
     Lease known = chosen;
     if (known != null && !known.holder().equals(from) && !ends.isOver(known, now)) {
-      // A promise would end the holder's way to renew in one round trip, to nobody's use.
+      // A promise would needlessly prevent the holder from renewing in one round trip.
       return Optional.of(new LeaseMessage.Held(cell, m.ballot(), known));
     }
     promised = m.ballot();
@@ -107,7 +109,7 @@ final class Acceptor {
   private Optional<LeaseMessage> vote(Ballot ballot, Lease lease, long now) {
     Lease before = vote;
     if (before != null && before.isSameAs(lease) && before.isGivenBack()) {
-      // Late: its holder has given it back since.
+      // A late message: the holder has already released this lease.
       return Optional.empty();
     }
     boolean repeated = ballot.equals(votedIn) && before != null && before.until() > lease.until();
@@ -124,14 +126,14 @@ final class Acceptor {
     return Optional.of(new LeaseMessage.Accepted(cell, ballot, lease.until()));
   }
 
-  /** True time is before the end, and the end is one that a sound proposer may set. */
+  /** Whether the lease is still valid and has an expiry that a correct proposer could have set. */
   private boolean isVotable(Lease lease, long now) {
     return ends.isValid(lease, now) && ends.isPossible(lease, now);
   }
 
   /**
-   * A node that is alone in its cell is bound by nobody's memory: what it held ended with the
-   * process that held it.
+   * Whether a round falls in the mute period. A cell's only participant is never mute, because its
+   * leases ended with its previous process.
    */
   private boolean isMuteFor(long began, boolean alone) {
     return !alone && began < since;
@@ -153,7 +155,9 @@ final class Acceptor {
     }
   }
 
-  /** The holder itself says so: whatever was voted for, nobody acts under it any more. */
+  /**
+   * Handles a release by the holder, after which no node acts under that lease, whatever the votes.
+   */
   void givenBack(NodeId holder, Epoch ended) {
     if (vote != null && vote.epoch().equals(ended) && vote.holder().equals(holder)) {
       vote = vote.givenBack();
@@ -182,10 +186,10 @@ final class Acceptor {
   }
 
   /**
-   * Votes in no view up to that one any more.
+   * Stops voting in all views up to and including the given one.
    *
-   * @return true time at which every lease has ended that this participant has voted for, or may
-   *     have and forgotten
+   * @return the true time by which all leases have expired that this participant voted for,
+   *     including forgotten votes
    */
   long close(long closed, long now) {
     view = Math.max(view, closed + 1);
@@ -201,7 +205,7 @@ final class Acceptor {
     return epoch;
   }
 
-  /** Somebody else's lease that has certainly not ended. */
+  /** Another node's chosen lease, unless it has certainly expired. */
   Optional<Lease> heldByOther(NodeId self, long now) {
     Lease known = chosen;
     return known != null && !known.holder().equals(self) && !ends.isOver(known, now)
@@ -209,7 +213,7 @@ final class Acceptor {
         : Optional.empty();
   }
 
-  /** When a promise or vote was last given. */
+  /** The time of the last promise or vote. */
   long touched() {
     return touched;
   }

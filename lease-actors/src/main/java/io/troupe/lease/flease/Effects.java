@@ -3,12 +3,15 @@ package io.troupe.lease.flease;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseMessage;
 
-/** What the state machine wants done; called while it is being called. */
+/** The outputs of the lease state machine, which calls them synchronously. */
 interface Effects {
   void send(NodeId to, LeaseMessage message);
 
   void tell(LeaseEvent event);
 
-  /** From 0 to below the bound: what keeps rivals from meeting again and again. */
+  /**
+   * Returns a random number in [0, bound), used as jitter so that competitors do not keep
+   * colliding.
+   */
   long random(long bound);
 }

@@ -4,36 +4,36 @@ import io.troupe.actors.lease.Lease;
 import io.troupe.lease.flease.Rules.Rule;
 
 /**
- * Whether a lease has ended, as far as a clock can tell that is off by no more than the drift: it
- * is valid, ended, or in grace between the two.
+ * Decides whether a lease is valid, expired or in the grace period between the two, given a clock
+ * whose error is within the drift bound.
  */
 record Ends(Timing timing, Rules rules) {
-  /** True time has certainly not reached the lease's end. */
+  /** Whether true time is certainly before the lease's expiry. */
   boolean isValid(Lease lease, long now) {
     return now < lease.until() - timing.drift();
   }
 
-  /** True time has certainly passed the lease's end. */
+  /** Whether true time is certainly after the lease's expiry. */
   boolean isOver(Lease lease, long now) {
     return now >= overAt(lease);
   }
 
   /**
-   * Whether a sound clock can have set that end. One that lies further ahead binds nobody: it was
-   * set by a clock that was wrong, and would keep others from the lease until then.
+   * Whether a correct clock could have set the expiry. A later expiry comes from a wrong clock and
+   * is ignored, since it would block all other nodes until then.
    */
   boolean isPossible(Lease lease, long now) {
     return lease.until() <= now + timing.maxLease() + 2 * timing.drift();
   }
 
-  /** When that is so by the clock of whoever asks. */
+  /** The local time from which the lease has certainly expired. */
   long overAt(Lease lease) {
     return rules.keep(Rule.GRACE)
         ? lease.until() + timing.drift() + 1
         : lease.until() - timing.drift();
   }
 
-  /** Its holder must not act from then on. */
+  /** The local time from which the holder must not act. */
   long holderStopsAt(Lease lease) {
     return rules.keep(Rule.HOLDER_STOPS_EARLY) ? lease.until() - timing.drift() : lease.until();
   }

@@ -4,33 +4,45 @@ import io.troupe.actors.id.CellId;
 import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.NodeId;
 
-/** What a node's leases tell those on the same node. Times are microseconds of its clock. */
+/**
+ * An event that the lease state machine reports to its own node. Times are in microseconds of the
+ * node's clock.
+ */
 public sealed interface LeaseEvent {
   /**
-   * This node holds the lease, newly or for longer.
+   * This node has acquired or renewed the lease.
    *
-   * @param until it must not act after that
+   * @param until the time after which the node must not act
    */
   record Granted(CellId cell, Epoch epoch, long until) implements LeaseEvent {}
 
-  /** Answers who asked for the lease; who asked to keep it is told when it comes. */
+  /**
+   * An acquire request failed. A request with automatic renewal stays active, and may be granted
+   * later.
+   */
   record Refused(CellId cell, String reason, long retryAt) implements LeaseEvent {}
 
-  /** The view in which the lease was asked for is closed: it is not tried for any more. */
+  /** The view in which the lease was requested is closed, so the request is not retried. */
   record Outdated(CellId cell, long newest) implements LeaseEvent {}
 
   /** The lease has ended, or its view was closed. */
   record Lost(CellId cell, Epoch epoch) implements LeaseEvent {}
 
-  /** Others speak of a cell that is not open here: {@link LeaseNode#open} is asked for. */
+  /**
+   * A message arrived for a cell that is not open here; the node should call {@link
+   * LeaseNode#open}.
+   */
   record Unopened(CellId cell) implements LeaseEvent {}
 
   /**
-   * This node's clock was set back by more than it may be off: what it has said since then binds
-   * nobody, and it says nothing for a while.
+   * This node's clock was set back by more than the drift allows. The node has dropped its promises
+   * and votes, and observes the mute period.
    */
   record ClockSetBack(long micros) implements LeaseEvent {}
 
-  /** The clock of that node and this one's are further apart than two drifts: leases are unsafe. */
+  /**
+   * The given node's clock and the local clock differ by more than twice the drift bound, so leases
+   * are unsafe.
+   */
   record ClocksApart(NodeId node, long micros) implements LeaseEvent {}
 }

@@ -17,12 +17,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * All lease cells of one life of a node. Deterministic: time, in microseconds of the node's clock,
- * and the seed of its random numbers come from outside. One thread.
+ * All lease cells of one incarnation of a node. Single-threaded and deterministic: the caller
+ * supplies the random seed and the time, in microseconds of the node's clock.
  *
- * <p>What the participants say to each other waits in queues, by node, until {@link #flush}. Time
- * that goes back a little counts as standing still; by more than sound clocks can it is a restart:
- * the participant forgets what it said by a wrong clock, and is mute for as long as after any.
+ * <p>Outgoing messages are queued per node until {@link #flush}. A small backward step of the clock
+ * is ignored. A step larger than the drift allows is treated as a restart: the participant drops
+ * its promises and votes and observes the full mute period.
  */
 public final class LeaseNode {
   private static final long TICK = 5_000;
@@ -42,8 +42,8 @@ public final class LeaseNode {
   private final LinkedHashMap<CellId, Waiting> unopened = new LinkedHashMap<>();
 
   /**
-   * Of a cell that is not in memory nothing binds anybody in rounds that began since then; of one
-   * that comes into memory now, neither.
+   * The mute watermark for newly opened cells. State lost by a restart or eviction cannot affect
+   * rounds that began at or after this time.
    */
   private long forgottenUntil;
 
@@ -52,8 +52,10 @@ public final class LeaseNode {
   private record Waiting(NodeId from, LeaseMessage message, long since) {}
 
   /**
-   * @param incarnation of this life of the node, drawn at random
-   * @param events is told what concerns this node
+   * Creates a node without open cells.
+   *
+   * @param incarnation a random number that identifies this run of the node
+   * @param events receives the events for this node
    */
   public LeaseNode(
       NodeId self,
@@ -104,14 +106,14 @@ public final class LeaseNode {
         };
   }
 
-  // ---- what the node asks
+  // ---- local requests
 
   /**
-   * Lets this node take part in a cell. What a restart must not lose comes in here.
+   * Makes this node a participant in a cell, starting from the cell's durable state.
    *
-   * @param view older ones are closed, as somebody durably remembers
-   * @param epoch no lease of the cell that this node remembers durably had a higher one
-   * @return false if there are too many cells
+   * @param view all older views are durably closed
+   * @param epoch the highest epoch that this node has persisted for the cell
+   * @return false if too many cells are open
    */
   public boolean open(CellId id, long view, Epoch epoch, long at) {
     advanceTo(at);
@@ -132,10 +134,10 @@ public final class LeaseNode {
   }
 
   /**
-   * Asks for the lease of an open cell; renews it where this node has it.
+   * Requests the lease of an open cell, or renews it if this node holds it.
    *
-   * @param duration how long it is to be valid, at most the longest
-   * @param keep hold it until {@link #release}: win it when it is free, renew it in time
+   * @param duration the requested duration, capped at the maximum
+   * @param keep whether to acquire the lease when it is free and renew it until {@link #release}
    */
   public void acquire(CellId id, CellView view, long duration, boolean keep, long at) {
     advanceTo(at);
@@ -165,10 +167,10 @@ public final class LeaseNode {
   }
 
   /**
-   * Whoever keeps the lease gets on, and still wants it: to be said after each grant, or the lease
-   * is neither renewed nor won again.
+   * Confirms that the holder of an automatically renewed lease is alive and still wants it.
+   * Required after each grant, or the lease is neither renewed nor acquired again.
    *
-   * @return false where nobody keeps it, as far as this node remembers
+   * @return false if this node knows of no request with automatic renewal
    */
   public boolean confirm(CellId id, long at) {
     advanceTo(at);
@@ -181,7 +183,7 @@ public final class LeaseNode {
     return true;
   }
 
-  /** Gives up the lease of that epoch, at once; the named node may come first. */
+  /** Releases the lease of the given epoch immediately. The successor may try first. */
   public void release(CellId id, Epoch epoch, Optional<NodeId> successor, long at) {
     advanceTo(at);
     Cell cell = cells.get(id);
@@ -191,7 +193,7 @@ public final class LeaseNode {
     }
   }
 
-  /** Gives up the lease if it is held, and wants it no more. */
+  /** Releases the lease if it is held, and cancels the request for it. */
   public void withdraw(CellId id, long at) {
     advanceTo(at);
     Cell cell = cells.get(id);
@@ -202,12 +204,12 @@ public final class LeaseNode {
   }
 
   /**
-   * Ends a view of a cell and all before it: this node neither holds nor votes for a lease in them
-   * any more, as long as the caller remembers to {@link #open} the cell accordingly.
+   * Closes a view of a cell and all earlier ones. This node no longer holds or votes for leases in
+   * them, provided that the caller passes the new view to each later {@link #open}.
    *
-   * @return when, by any clock, all leases have ended that this node has voted for, and epochs
-   *     drawn from the time are above theirs; a coordinator that has closed a view with so many
-   *     that no majority is left, and waited for the latest of these, may begin another
+   * @return the time at which, by any clock, all leases that this node voted for have expired and
+   *     clock-based epochs exceed theirs. A coordinator may start the next view once no majority of
+   *     the old one remains open and the latest of these times has passed
    */
   public long close(CellId id, long view, long at) {
     advanceTo(at);
@@ -236,9 +238,9 @@ public final class LeaseNode {
         : cell.proposer.held(Math.max(now, at));
   }
 
-  // ---- what comes in
+  // ---- messages and time
 
-  /** What another node says. */
+  /** Handles messages from another node. */
   public void receive(NodeId from, List<LeaseMessage> messages, long at) {
     advanceTo(at);
     for (LeaseMessage m : messages) {
@@ -252,7 +254,7 @@ public final class LeaseNode {
     }
   }
 
-  /** Time passes: what is due is done. */
+  /** Advances time and runs the timers that are due. */
   public void tick(long at) {
     advanceTo(at);
     wheel.advance(now, timer -> wake((Cell) timer));
@@ -262,7 +264,7 @@ public final class LeaseNode {
     }
   }
 
-  /** Hands out what waits to be sent, in batches. */
+  /** Passes the queued messages to the sender, in batches. */
   public void flush(BiConsumer<NodeId, List<LeaseMessage>> sender) {
     outgoing.flush(sender);
   }
@@ -271,7 +273,7 @@ public final class LeaseNode {
     return !outgoing.isEmpty();
   }
 
-  /** Messages that found a queue full. */
+  /** The number of messages dropped because a queue was full. */
   public long dropped() {
     return outgoing.dropped();
   }
@@ -392,7 +394,7 @@ public final class LeaseNode {
     now = Math.max(now, at);
   }
 
-  /** Views and epochs are no matter of time: they are kept. */
+  /** Resets all state except views and epochs, which do not depend on time. */
   private void restart(long at) {
     effects.tell(new LeaseEvent.ClockSetBack(now - at));
     now = at;

@@ -1,12 +1,14 @@
 package io.troupe.lease.flease;
 
 /**
- * What bounds a node's memory for leases.
+ * Bounds on the memory that a node uses for leases.
  *
- * @param cells open at a time; no more are opened
- * @param unopened messages for cells that are not open yet, one each; older ones are dropped
- * @param queued messages to one node that wait to be sent; more are dropped, as a network might
- * @param batch messages sent to one node in one go
+ * @param cells maximum number of open cells
+ * @param unopened maximum number of messages buffered for unopened cells, one per cell; the oldest
+ *     is dropped
+ * @param queued maximum number of queued messages per peer; further ones are dropped like lost
+ *     packets
+ * @param batch maximum number of messages in one batch
  */
 public record Limits(int cells, int unopened, int queued, int batch) {
   public Limits {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 
-/** What waits to be sent, by node. */
+/** Queues outgoing lease messages per destination node. */
 final class Outbox {
   private final Limits limits;
   private final Map<NodeId, List<LeaseMessage>> waiting = new HashMap<>();
@@ -40,7 +40,7 @@ final class Outbox {
     Iterator<Map.Entry<NodeId, List<LeaseMessage>>> i = waiting.entrySet().iterator();
     while (i.hasNext()) {
       Map.Entry<NodeId, List<LeaseMessage>> e = i.next();
-      // A node that nothing is said to any more leaves no queue behind.
+      // Remove the queue, so that peers without further traffic use no memory.
       i.remove();
       List<LeaseMessage> all = e.getValue();
       for (int begin = 0; begin < all.size(); begin += limits.batch()) {

@@ -13,10 +13,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wins, renews and gives up the lease of one cell for its node.
+ * Acquires, renews and releases the lease of one cell for this node.
  *
- * <p>Whether it holds the lease depends on its clock alone: {@link #held}. It believes in a lease
- * only when a majority's votes have reached itself, for a round of its own.
+ * <p>The proposer becomes the holder only after it has counted a majority of votes in its own
+ * round. From then on, {@link #held} depends only on the local clock.
  */
 final class Proposer {
   static final int MAX_MEMBERS = 63;
@@ -39,18 +39,18 @@ final class Proposer {
   private @Nullable Lease held;
   private Ballot heldIn = Ballot.NONE;
 
-  /** Somebody has lost its memory, or a lower ballot would not do: the next renewal is whole. */
+  /** Whether the next renewal must be a full round, as when a participant has lost its vote. */
   private boolean renewWhole;
 
   private boolean keeping;
 
   /**
-   * Whoever keeps the lease has shown since the last grant that it gets on. One that hangs must not
-   * have it renewed, nor win it again.
+   * Whether the holder has confirmed since the last grant that it is alive. A hung holder's lease
+   * must be neither renewed nor acquired again.
    */
   private boolean confirmed;
 
-  /** The time to renew it, or to try, came while nobody had. */
+  /** Whether a renewal or attempt became due before the holder confirmed. */
   private boolean waiting;
 
   private boolean asked;
@@ -83,7 +83,7 @@ final class Proposer {
     }
   }
 
-  /** Of a view that is sound. */
+  /** Whether the view is valid and includes the node. */
   static boolean isMember(NodeId self, CellView view) {
     return view.members().isEmpty()
         || (view.members().contains(self)
@@ -95,9 +95,9 @@ final class Proposer {
     return view;
   }
 
-  // ---- what the node asks
+  // ---- local requests
 
-  /** Asks for the lease once, or to hold it from now on. */
+  /** Requests the lease, either once or with automatic renewal. */
   void acquire(long howLong, boolean keep, long now) {
     duration = Math.min(howLong, timing.maxLease());
     keeping |= keep;
@@ -110,7 +110,7 @@ final class Proposer {
     }
   }
 
-  /** Whoever keeps the lease gets on, and still wants it. */
+  /** Records that the holder is alive and still wants the lease. */
   void confirm(long now) {
     confirmed = true;
     if (waiting) {
@@ -126,9 +126,9 @@ final class Proposer {
   }
 
   /**
-   * Goes on for one of an earlier life, which is forgotten: whoever kept the lease is told that it
-   * is lost, and has it won again when it says that it gets on. Others are not told that it was
-   * given up, since its holder may act for a moment yet.
+   * Takes over the request of the previous incarnation's proposer. A holder is notified that its
+   * lease is lost, and the lease is acquired again once the holder confirms. No release is sent to
+   * peers, because the holder may still act for a moment.
    */
   void succeed(Proposer before, long now) {
     keeping = before.keeping;
@@ -142,7 +142,7 @@ final class Proposer {
     }
   }
 
-  /** The lease by this node's clock. */
+  /** The lease, if this node holds it according to the local clock. */
   Optional<Lease> held(long now) {
     Lease lease = held;
     return lease != null && now < ends.holderStopsAt(lease) ? Optional.of(lease) : Optional.empty();
@@ -152,14 +152,17 @@ final class Proposer {
     return round == null && held == null && !keeping && !asked;
   }
 
-  /** Gives up the lease of that epoch, and wants it no more; a later one stays. */
+  /**
+   * Releases the lease and cancels the request. Does nothing unless the lease of the given epoch is
+   * held.
+   */
   void release(Epoch granted, Optional<NodeId> successor) {
     if (held != null && held.epoch().equals(granted)) {
       giveUp(successor);
     }
   }
 
-  /** Whatever it holds or was about to hold. */
+  /** Releases the lease that is held or being proposed, and cancels the request. */
   void giveUp(Optional<NodeId> successor) {
     keeping = false;
     waiting = false;
@@ -169,7 +172,7 @@ final class Proposer {
     round = null;
     Lease lease = held;
     if (lease == null && r != null) {
-      // Votes for it may be on their way: nobody shall wait for the end of a lease without holder.
+      // Votes may be in flight. Peers should not wait for the expiry of a lease that has no holder.
       lease = r.proposal().filter(p -> p.holder().equals(self)).orElse(null);
     }
     if (rules.keep(Rule.STOP_BEFORE_GIVING_BACK)) {
@@ -216,7 +219,7 @@ final class Proposer {
     held = null;
     Round r = round;
     if (r != null && r.proposal().filter(lease::isSameAs).isPresent()) {
-      // The epoch has ended with the lease: what comes of this round must not bring it back.
+      // The epoch ended with the lease, and this round must not revive it.
       round = null;
     }
     effects.tell(new LeaseEvent.Lost(cell, lease.epoch()));
@@ -268,10 +271,11 @@ final class Proposer {
     Optional<Lease> met = r.met(l -> ends.isOver(l, now) || !ends.isPossible(l, now));
     if (met.isPresent() && !met.get().holder().equals(self) && rules.keep(Rule.ADOPT)) {
       if (ends.isValid(met.get(), now)) {
-        // Perhaps no majority has voted for it: this settles whether it is held.
+        // The lease may lack a majority. Proposing it settles whether it is held.
         propose(r, met.get(), now);
       } else {
-        // In grace only the old holder could be proposed, and for so short a time nobody votes.
+        // In grace only the old holder could be proposed, and no participant would vote for that
+        // lease.
         round = null;
         heldBy(met.get(), now);
       }
@@ -283,7 +287,8 @@ final class Proposer {
   }
 
   /**
-   * Above all that a majority remembers; and above what was forgotten, since that lies in the past.
+   * Returns an epoch above all that a majority remembers. It is at least the current time, and so
+   * also above all forgotten epochs.
    */
   private Epoch nextEpoch(Round r, long now) {
     if (!rules.keep(Rule.RAISE_EPOCH)) {
@@ -326,7 +331,10 @@ final class Proposer {
     nextTry = keeping ? renewAt(lease, now) : NEVER;
   }
 
-  /** Somewhere from half to five eighths of the time: many cells won at once drift apart. */
+  /**
+   * Picks a time between 1/2 and 5/8 of the usable duration, so that cells acquired together drift
+   * apart.
+   */
   private long renewAt(Lease lease, long now) {
     long usable = lease.until() - timing.drift() - now;
     return now + usable / 2 + effects.random(usable / 8 + 1);
@@ -361,7 +369,7 @@ final class Proposer {
     nextTry = keeping ? Math.max(retryAt, now + 1) + effects.random(timing.timeout()) : NEVER;
   }
 
-  // ---- answers
+  // ---- replies
 
   private void handleOwn(Optional<LeaseMessage> answer, long now) {
     if (answer.isPresent()) {
@@ -439,7 +447,7 @@ final class Proposer {
     }
   }
 
-  /** This node's view is not the newest: it stops at once. */
+  /** Stops immediately because a newer view exists. */
   void outdated(long newer) {
     if (asked || keeping) {
       effects.tell(new LeaseEvent.Outdated(cell, newer));
@@ -447,7 +455,7 @@ final class Proposer {
     end();
   }
 
-  /** Whatever it has or wants ends, for good. */
+  /** Permanently ends the lease and any request for it. */
   void end() {
     Lease lease = held;
     giveUp(Optional.empty());
@@ -457,12 +465,12 @@ final class Proposer {
     }
   }
 
-  /** The lease has come free before its end. */
+  /** Handles the release of the lease before its expiry. */
   void freed(Optional<NodeId> successor, long now) {
     if (keeping && held == null && round == null) {
       boolean named = successor.filter(self::equals).isPresent();
       long wait = named ? 0 : effects.random(timing.timeout() / 4 + 1);
-      // Whoever was named gets the time for a round.
+      // Give the named successor a head start of one round.
       nextTry = now + wait + (named || successor.isEmpty() ? 0 : 2 * timing.timeout());
     }
   }

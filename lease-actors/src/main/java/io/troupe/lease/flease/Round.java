@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** One round of a proposer: in which step it is and who has answered. */
+/** One Paxos round of a proposer: its phase and the replies so far. */
 final class Round {
   enum Step {
     PREPARE,
@@ -64,11 +64,11 @@ final class Round {
   }
 
   /**
-   * The lease that the promises tell of: of the votes for leases that are not over, the one in the
-   * highest ballot, and in one ballot the latest renewal.
+   * Selects the unexpired vote with the highest ballot from the promises, and within a ballot the
+   * latest renewal.
    *
-   * <p>What is over must not hide what is not. Where somebody has forgotten a promise, a lease may
-   * have been won in a lower ballot than that of a vote for one that was over by then.
+   * <p>Expired votes are discarded first so that they cannot hide a valid one. If a participant has
+   * lost a promise, a lease may have been won in a lower ballot than that of an expired vote.
    */
   Optional<Lease> met(Predicate<Lease> bindsNobody) {
     return votes.stream()
@@ -79,7 +79,7 @@ final class Round {
         .map(LeaseMessage.Vote::lease);
   }
 
-  /** One that has heard so is enough: it comes from the holder. */
+  /** Whether any vote marks the lease as released. One suffices, since only the holder releases. */
   private boolean isGivenBack(Lease lease) {
     for (LeaseMessage.Vote v : votes) {
       if (v.lease().isGivenBack() && v.lease().isSameAs(lease)) {
@@ -93,7 +93,7 @@ final class Round {
     return epoch;
   }
 
-  /** Takes a promise; true once a majority has promised. */
+  /** Records a promise, and returns true if it completes a majority. */
   boolean promised(int member, LeaseMessage.Promise p) {
     p.vote().ifPresent(votes::add);
     if (p.epoch().compareTo(epoch) > 0) {
@@ -110,14 +110,14 @@ final class Round {
     no = 0;
   }
 
-  /** True once, when a majority has agreed to this step. */
+  /** Records agreement to this phase, and returns true if it completes a majority. */
   boolean agreed(int member) {
     boolean before = Long.bitCount(yes) >= quorum;
     yes |= 1L << member;
     return !before && Long.bitCount(yes) >= quorum;
   }
 
-  /** True once so many have declined that there can be no majority. */
+  /** Records a rejection, and returns true if it is the one that makes a majority impossible. */
   boolean declined(int member) {
     boolean before = Long.bitCount(no) > members - quorum;
     no |= 1L << member;

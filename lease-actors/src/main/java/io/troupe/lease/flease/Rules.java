@@ -3,34 +3,36 @@ package io.troupe.lease.flease;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** The rules that safety rests on. Only tests leave some out, to see that it matters. */
+/**
+ * The safety rules of the lease protocol. Only tests disable them, to show that each is necessary.
+ */
 final class Rules {
   static final Rules ALL = new Rules(EnumSet.allOf(Rule.class), false);
 
   enum Rule {
-    /** A participant that restarted answers no round that began before its mute time has passed. */
+    /** A restarted participant ignores rounds that began before the end of its mute period. */
     MUTE_AFTER_RESTART,
-    /** A lease in grace is nobody else's yet. */
+    /** No other node may acquire a lease during its grace period. */
     GRACE,
-    /** The holder stops one drift before the end. */
+    /** The holder stops acting one drift bound before the lease expires. */
     HOLDER_STOPS_EARLY,
-    /** A ballot carries its node and that node's life: no two rounds have the same. */
+    /** A ballot includes its node and incarnation, so that no two rounds share one. */
     OWN_BALLOTS,
-    /** Nobody votes below its promise. */
+    /** A participant never votes in a ballot below its promise. */
     PROMISE,
-    /** More than half. */
+    /** A quorum is more than half of the participants. */
     MAJORITY,
     /** A change of the holder raises the epoch. */
     RAISE_EPOCH,
-    /** A proposer that meets a lease proposes that one. */
+    /** A proposer that finds an existing lease proposes that lease. */
     ADOPT,
-    /** A view that was closed has no more leases. */
+    /** No lease is granted in a closed view. */
     VIEW,
-    /** The holder stops before it says that it has stopped. */
+    /** The holder stops acting before it announces the release. */
     STOP_BEFORE_GIVING_BACK,
-    /** A cell is forgotten only when nothing of it binds anybody. */
+    /** A cell is evicted only when its promises and votes no longer matter. */
     FORGET_LATE,
-    /** What was said by a clock that was far ahead is forgotten when the clock is set right. */
+    /** State from a clock that was far ahead is dropped when the clock is corrected. */
     FORGET_WRONG_TIME
   }
 
@@ -47,8 +49,8 @@ final class Rules {
   }
 
   /**
-   * With ballots that follow no clock. The protocol is as safe; but a ballot that follows a sound
-   * clock also tells when its round began, which hides faults.
+   * Returns these rules with counter-based ballots. The protocol is equally safe, but clock-based
+   * ballots also order rounds by start time, which can hide bugs.
    */
   Rules countingBallots() {
     return new Rules(kept, true);

@@ -1,12 +1,12 @@
 package io.troupe.lease.flease;
 
 /**
- * The times that the protocol rests on, in microseconds. All nodes of a cluster have the same.
+ * The timing parameters of the lease protocol, in microseconds. They are the same on all nodes.
  *
- * @param maxLease no lease lasts longer
- * @param drift no node's clock is further from true time
- * @param timeout a message and its answer take no longer, as a rule; safety does not rest on it
- * @param retries rounds after the first before whoever asked is told that there is no majority
+ * @param maxLease maximum lease duration
+ * @param drift maximum offset of any clock from true time
+ * @param timeout usual upper bound on a round trip; safety does not depend on it
+ * @param retries rounds after the first before a request is refused for lack of a majority
  */
 public record Timing(long maxLease, long drift, long timeout, int retries) {
   public Timing {
@@ -26,25 +26,27 @@ public record Timing(long maxLease, long drift, long timeout, int retries) {
   }
 
   /**
-   * The holder begins to renew when at least 3/8 of the time are left that it may act. In that time
-   * a renewal may be lost (1 timeout) and a whole round follow (2 timeouts), whose lease every
-   * acceptor still takes for valid although its clock is 2 drifts ahead; and 1 drift is cut off at
-   * the end. The rest is for rounding.
+   * The minimum lease duration. Renewal starts with at least 3/8 of the usable time left. That must
+   * cover a lost renewal (1 timeout) and a full round (2 timeouts), whose lease must still be valid
+   * to an acceptor whose clock is 2 drifts ahead. The holder also stops 1 drift early. The rest is
+   * rounding.
    */
   static long leastLease(long drift, long timeout) {
     return 7 * drift + 6 * timeout;
   }
 
   /**
-   * What a participant has forgotten binds nobody any more in rounds that began so long after it:
-   * one lease; one drift by which its end may lie in the future of the clock that set it; two by
-   * which that clock and this may disagree on when a round began.
+   * How long a participant that has lost its state must not vote: one lease, one drift for the
+   * clock that set its expiry, and two drifts by which clocks may disagree on a round's start. The
+   * lost state cannot affect later rounds.
    */
   public long mute() {
     return maxLease + 3 * drift;
   }
 
-  /** An idle cell is forgotten after that: late enough that no round on its way is turned down. */
+  /**
+   * The idle time after which a cell is evicted, long enough that no round in flight is rejected.
+   */
   long forgetAfter() {
     return mute() + 2 * drift + 4 * timeout;
   }

@@ -4,12 +4,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Timers of very many things, each of which has one: setting and taking costs the same however many
- * there are, and allocates nothing. Coarse: a timer goes off at its time, or at the first {@link
- * #advance} after it.
+ * A timer wheel: scheduling and cancelling take constant time and allocate nothing. A timer fires
+ * at the first {@link #advance} at or after its deadline.
  */
 final class Wheel {
-  /** A thing that has a timer. */
+  /** Base class of objects that have one timer. */
   abstract static class Timer {
     private @Nullable Timer before;
     private @Nullable Timer after;
@@ -22,8 +21,10 @@ final class Wheel {
   private long current;
 
   /**
+   * Creates an empty wheel.
+   *
    * @param tick width of a slot
-   * @param count of slots; what is further away goes round more than once
+   * @param count number of slots; later deadlines take several rotations
    */
   Wheel(long tick, int count, long now) {
     this.tick = tick;
@@ -31,11 +32,11 @@ final class Wheel {
     this.current = now / tick;
   }
 
-  /** Sets the timer anew. */
+  /** Schedules or reschedules the timer. */
   void set(Timer timer, long at) {
     cancel(timer);
     timer.at = at;
-    // What is due goes into the slot that the next advance begins with.
+    // An overdue timer goes into the slot at which the next advance starts.
     long turn = Math.min(Math.max(at / tick, current), current + slots.length - 1);
     int slot = (int) (turn % slots.length);
     Timer first = slots[slot];
@@ -66,7 +67,7 @@ final class Wheel {
     timer.slot = -1;
   }
 
-  /** Takes all timers whose time has come; the action may set them anew, for later than now. */
+  /** Fires all due timers. The action may reschedule them for a later time. */
   void advance(long now, Consumer<Timer> action) {
     long target = Math.max(now / tick, current);
     long from = Math.max(current, target - slots.length + 1);
@@ -75,7 +76,7 @@ final class Wheel {
       int slot = (int) (turn % slots.length);
       Timer timer = slots[slot];
       slots[slot] = null;
-      // Taken off as a whole, so that what is set meanwhile is not met again.
+      // The whole list is detached, so that rescheduled timers are not visited again.
       while (timer != null) {
         Timer next = timer.after;
         timer.before = null;

@@ -1,12 +1,12 @@
 /**
- * The lease protocol: Paxos over a value that expires, without a disk. No clock, thread or I/O:
- * time comes in with every call, what is to be sent or told goes out through {@link
+ * The lease protocol: diskless Paxos over a value that expires. It uses no clock, thread or I/O:
+ * each call passes in the time, and messages and events leave through {@link
  * io.troupe.lease.flease.Effects}.
  *
- * <p>{@link io.troupe.lease.flease.LeaseNode} holds all cells of a node. Of one cell, {@link
- * io.troupe.lease.flease.Acceptor} keeps promises and votes, on which safety rests, {@link
- * io.troupe.lease.flease.Proposer} wins, renews and gives up. {@code docs/internals/leases.md} has
- * the argument why no two nodes ever hold a lease at a time.
+ * <p>{@link io.troupe.lease.flease.LeaseNode} holds all cells of a node. For each cell, {@link
+ * io.troupe.lease.flease.Acceptor} keeps the promises and votes on which safety depends, and {@link
+ * io.troupe.lease.flease.Proposer} acquires, renews and releases the lease. {@code
+ * docs/internals/leases.md} shows why two nodes never hold a lease at the same time.
  */
 @NullMarked
 package io.troupe.lease.flease;

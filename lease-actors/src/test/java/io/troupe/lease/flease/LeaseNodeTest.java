@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Many cells of three nodes that hear each other at once and share a clock. */
+/** Tests many cells on three nodes with instant message delivery and a shared clock. */
 final class LeaseNodeTest {
   private static final Timing TIMING = new Timing(15_000_000, 500_000, 500_000, 3);
   private static final Limits LIMITS = new Limits(20_000, 1000, 10_000, 100);
@@ -119,7 +119,7 @@ final class LeaseNodeTest {
     node(n).acquire(cell(i), VIEW, TIMING.maxLease(), true, clock(n));
   }
 
-  /** Those who keep leases get on, but for one that hangs. */
+  /** Confirms the node's leases, unless it is hung. */
   private void confirm(NodeId n) {
     if (!hanging.contains(n)) {
       List<CellId> cells = java.util.Objects.requireNonNull(unconfirmed.get(n));
@@ -154,7 +154,7 @@ final class LeaseNodeTest {
     assertThat(told(A)).noneMatch(e -> e instanceof LeaseEvent.Lost);
     assertThat(node(A).dropped() + node(B).dropped() + node(C).dropped()).isZero();
 
-    // About 1,200 cells are renewed a second; none of its 50 ticks has to do a third of them.
+    // About 1,200 cells are renewed per second; none of the 50 ticks may handle a third of them.
     long most = 0;
     for (int tick = 0; tick < 200; tick++) {
       told(A).clear();
@@ -178,7 +178,7 @@ final class LeaseNodeTest {
       assertThat(node(n).openCells()).isEqualTo(1);
     }
     assertThat(node(A).held(cell(1), now)).isPresent();
-    // At once, since the mark is behind those who begin now.
+    // Granted immediately, because the mute watermark is in the past.
     hold(B, 2);
     deliver();
     assertThat(node(B).held(cell(2), now)).isPresent();
@@ -306,7 +306,7 @@ final class LeaseNodeTest {
     deliver();
     hanging.add(A);
 
-    pass(2 * TIMING.maxLease()); // what it said before counts for one more renewal
+    pass(2 * TIMING.maxLease()); // its last confirmation allows one more renewal
 
     assertThat(node(B).held(cell(1), now)).isPresent();
     node(B).withdraw(cell(1), now);
@@ -336,7 +336,7 @@ final class LeaseNodeTest {
     deliver();
     pass(5_000_000);
 
-    start(A, LIMITS); // whoever has it
+    start(A, LIMITS); // regardless of the current holder
     pass(TIMING.mute() + TIMING.maxLease());
 
     assertThat(VIEW.members()).anyMatch(n -> node(n).held(cell(1), now).isPresent());

@@ -16,13 +16,13 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One cell on several nodes in virtual time, with whatever can go wrong: clocks that jump within
- * their bound, messages that are lost, repeated, late by up to three leases, one-way partitions,
- * crashes without memory, hand-overs, changes of the view of which some do not hear. After every
- * step: at most one node holds the lease by its own clock, and each new holder has a higher epoch.
+ * Simulates one cell on several nodes in virtual time. Faults include clock jumps within the drift
+ * bound; messages lost, duplicated or delayed by up to three leases; one-way partitions; crashes;
+ * hand-overs; and view changes that some nodes miss. After each step it checks that at most one
+ * node holds the lease by its own clock, and that each new holder has a higher epoch.
  *
- * <p>Times of trouble and times without alternate; in these somebody must hold the lease within a
- * bound, and keep it.
+ * <p>Fault phases alternate with stable phases, in which some node must acquire the lease in
+ * bounded time and keep it.
  */
 final class LeaseSim {
   static final Timing TIMING = new Timing(800_000, 60_000, 60_000, 3);
@@ -30,7 +30,7 @@ final class LeaseSim {
   private static final long HOUR = 3_600_000_000L;
   private static final CellId CELL = new CellId("file/7");
 
-  /** What the protocol must not allow. */
+  /** A violation of a protocol invariant. */
   static final class Violation extends AssertionError {
     private static final long serialVersionUID = 1L;
 
@@ -38,7 +38,7 @@ final class LeaseSim {
       super(what);
     }
 
-    /** Not only that nobody holds the lease. */
+    /** Whether safety was violated, rather than only liveness. */
     boolean isOfSafety() {
       String what = String.valueOf(getMessage());
       return what.contains("two holders") || what.contains("after Lease");
@@ -53,7 +53,7 @@ final class LeaseSim {
     }
   }
 
-  /** One node over its lives. */
+  /** One node across its restarts. */
   private final class Node {
     final NodeId id;
     final int index;
@@ -61,16 +61,16 @@ final class LeaseSim {
     int life;
     long offset;
 
-    /** Of a clock that is wrong. */
+    /** Clock error beyond the drift bound. */
     long ahead;
 
-    /** What the node's disk remembers: views below are closed. */
+    /** The persisted view; older views are closed. */
     long viewOnDisk;
 
-    /** And the last epoch that it was granted while alone in the cell. */
+    /** The last epoch granted while this node was the only participant. */
     Epoch epochOnDisk = Epoch.NONE;
 
-    /** What the node has heard of, which may be old. */
+    /** The view that the node knows, which may be stale. */
     CellView view;
 
     Node(int index, CellView view) {
@@ -126,7 +126,7 @@ final class LeaseSim {
   private long numbers;
   private long steps;
 
-  // The weather.
+  // Fault parameters.
   private boolean calm;
   private int crashPerMille;
   private int lossPercent;
@@ -135,22 +135,22 @@ final class LeaseSim {
   private long delay;
   private boolean quiet;
 
-  // The view, and what the one who changes it has done so far.
+  // The current view, and the progress of a view change.
   private CellView view;
   private boolean changing;
   private final List<NodeId> closers = new ArrayList<>();
   private long freeAt;
 
-  // What has been seen.
+  // Observed history.
   private Lease last = new Lease(new NodeId(new UUID(9, 9)), Epoch.NONE, 0);
   private long holders;
   private long lastHeld;
 
   /**
-   * A cell on some nodes.
+   * Creates a cell on three to five nodes.
    *
-   * @param jumps whether clocks may be an hour ahead for a while, too: then there may be two
-   *     holders, but soon there has to be one
+   * @param jumps whether clocks may temporarily be an hour ahead; two holders are then allowed, but
+   *     there must soon be a holder again
    */
   LeaseSim(long seed, Rules rules, boolean jumps) {
     this.jumps = jumps;
@@ -171,7 +171,7 @@ final class LeaseSim {
     trouble();
   }
 
-  /** Runs so many steps, at least. */
+  /** Runs at least the given number of steps. */
   void run(long howMany) {
     long end = steps + howMany;
     while (steps < end) {
@@ -183,7 +183,7 @@ final class LeaseSim {
     return steps;
   }
 
-  /** How many times there was another holder. */
+  /** The number of holder changes. */
   long holders() {
     return holders;
   }
@@ -312,7 +312,7 @@ final class LeaseSim {
     }
   }
 
-  /** Whoever keeps the lease says that it gets on, sooner or later; in trouble it may hang. */
+  /** Confirms the lease after a random delay. In a fault phase the holder may hang. */
   private void confirm(Node n, int life) {
     later(
         random.nextLong(calm || chance(70) ? TIMING.maxLease() / 3 : 3 * TIMING.maxLease()),
@@ -331,7 +331,7 @@ final class LeaseSim {
     later(random.nextLong(5 * TIMING.maxLease()), () -> wrong.forEach(n -> n.ahead = 0));
   }
 
-  // ---- trouble
+  // ---- fault phase
 
   private void trouble() {
     calm = false;
@@ -402,7 +402,7 @@ final class LeaseSim {
     }
   }
 
-  /** Cut off for the time in which somebody else may come, most of all the holder. */
+  /** Isolates the holder, or else the given node, possibly long enough for a takeover. */
   private void isolate(Node n) {
     Node cutOff = nodes.stream().filter(o -> o.held().isPresent()).findAny().orElse(n);
     boolean hears = chance(20);
@@ -463,7 +463,9 @@ final class LeaseSim {
     }
   }
 
-  /** One step of whoever changes the view: one more node closes the old one, or the new begins. */
+  /**
+   * Performs one step of a view change: another node closes the old view, or the new view starts.
+   */
   private void changeView() {
     if (!changing) {
       return;
@@ -483,7 +485,7 @@ final class LeaseSim {
     }
   }
 
-  // ---- calm
+  // ---- stable phase
 
   private void calmDown() {
     calm = true;

@@ -14,13 +14,15 @@ final class LeaseSimTest {
   private static final long SEEDS = 10_000;
   private static final long STEPS = 500;
 
-  /** Times of trouble and of calm take turns; a rule may need a long history to be missed. */
+  /**
+   * Covers several fault and stable phases, since detecting a disabled rule may take a long run.
+   */
   private static final long MANY_STEPS = 20_000;
 
   private static final long MUTANTS = 500;
 
   private static LeaseSim run(long seed, Rules rules, boolean jumps, long steps) {
-    // What ballots that follow a clock hide those that follow none show.
+    // Counter-based ballots expose bugs that clock-based ballots hide.
     LeaseSim sim = new LeaseSim(seed, seed % 2 == 0 ? rules : rules.countingBallots(), jumps);
     sim.run(steps);
     return sim;

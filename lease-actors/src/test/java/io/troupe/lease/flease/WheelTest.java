@@ -14,7 +14,7 @@ final class WheelTest {
     long due = Long.MAX_VALUE;
   }
 
-  /** Beside a list that is searched through. */
+  /** Compares the wheel with a linear scan of all timers. */
   @Property(tries = 200)
   void goesOffAtTheFirstAdvanceAfterItsTime(@ForAll long seed) {
     Random random = new Random(seed);

@@ -1,17 +1,17 @@
 package io.troupe.lsm;
 
-/** Told by the engine that there is work besides the log. */
+/** Callbacks through which the engine requests background work. */
 interface Background {
   /** A memtable waits to be flushed. */
   void flush();
 
-  /** The tables, or the space, changed such that a compaction may be needed or a file deleted. */
+  /** The tables or the free space have changed, so a compaction or a file deletion may be due. */
   void compact();
 
-  /** A segment was taken. */
+  /** A log segment was taken from the pool, so the next one should be preallocated. */
   void prepare();
 
-  /** Who puts large groups into the memtable while the log is synced. */
+  /** Returns the thread that inserts large groups into the memtable during the log sync. */
   default SecondThread secondThread() {
     return SecondThread.nobody();
   }

@@ -5,17 +5,17 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Where in a batch the last operation of each key is. Made only for batches that need it. */
+/** Maps each key of a batch to the offset of its last operation. Built only on demand. */
 final class BatchKeys {
 
-  /** Says that no operation has the key. */
+  /** No operation has the key. */
   static final int NONE = -1;
 
   private record Key(int index, ByteBuffer bytes) {}
 
   private final Map<Key, Integer> last = new HashMap<>();
 
-  /** Of the operations so far. */
+  /** Indexes the operations that the batch already contains. */
   BatchKeys(Operations operations) {
     while (operations.next()) {
       if (operations.kind() != Operations.DELETE_RANGE) {
@@ -26,7 +26,7 @@ final class BatchKeys {
     }
   }
 
-  /** Where the last operation of a key starts, or {@link #NONE}. */
+  /** Returns the offset of the key's last operation, or {@link #NONE}. */
   int find(Index index, byte[] key) {
     return last.getOrDefault(new Key(index.id(), ByteBuffer.wrap(key)), NONE);
   }

@@ -8,9 +8,9 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * Copies what is in tables: exactly the batches up to the flushed sequence number of the version it
- * finds, while writes, flushes and compactions go on. The tables are immutable, and stay as long as
- * the view is held.
+ * Creates a checkpoint from the current version's tables, which contain exactly the batches up to
+ * its flushed sequence number. Writes, flushes and compactions continue, because tables are
+ * immutable and the acquired view prevents their deletion.
  */
 final class Checkpointer {
 

@@ -3,16 +3,16 @@ package io.troupe.lsm;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** A batch on its way through the log. */
+/** A batch that has been submitted for commit, with the future of its sequence number. */
 record Commit(
     WriteBatch batch, Durability durability, CompletableFuture<Long> done, Observed observed) {
 
-  /** A batch whose expectations, if it has any, nobody has looked at. */
+  /** Creates a commit whose preconditions, if any, have not been read in advance. */
   Commit(WriteBatch batch, Durability durability, CompletableFuture<Long> done) {
     this(batch, durability, done, Observed.NOTHING);
   }
 
-  /** Waits until it is done, whoever interrupts. */
+  /** Waits uninterruptibly for completion and returns the sequence number. */
   long await() {
     try {
       return done.join();

@@ -11,42 +11,41 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The way of commits: admission, log, memtable. For the log thread, but for {@link #mustWait},
- * {@link #bytesPerSecond} and {@link #nanosToSync}.
+ * The write path: admission control, log append and memtable insertion. Callers must hold the log
+ * lock of {@link CommitQueue}, except for {@link #mustWait}, {@link #bytesPerSecond}, {@link
+ * #nanosToSync}, {@link #hasChores} and {@link #wantsRelief}.
  */
 final class CommitPath {
 
-  /**
-   * Memtables that may wait to be flushed; with the one that is written they bound memory and the
-   * length of the log.
-   */
+  /** Maximum number of memtables awaiting a flush. Bounds memory use and the length of the log. */
   static final int MAX_FROZEN = 3;
 
-  /**
-   * Tables on level 0 of an index from which on writers are slowed down, and at which they stop.
-   */
+  /** Numbers of level-0 tables in one index at which writes are throttled, and stalled. */
   static final int LEVEL0_SLOW = 8;
 
   static final int LEVEL0_STOP = 20;
 
-  /** Full memtables from which on writers are slowed down. */
+  /** Number of full memtables at which writes are throttled. */
   static final int SLOW_FROZEN = 2;
 
   /**
-   * Groups with more operations are put into the memtable by another thread while they are synced:
-   * fewer are done in less than its wake-up takes.
+   * Groups with at least this many operations are inserted by a helper thread during the sync.
+   * Inserting fewer is faster than waking that thread.
    */
   private static final int MANY_OPERATIONS = 32;
 
-  /** Larger batches make sure of their memory first; groups of small ones are never as large. */
+  /**
+   * Batches of at least this size check for native memory first. Groups of small batches never
+   * reach it.
+   */
   private static final int LARGE_BYTES = 8 << 20;
 
-  /** What a memtable takes for small entries, beside what the log does. */
+  /** Ratio of memtable size to log size for small entries. */
   private static final int MEMORY_FACTOR = 2;
 
   private static final long NOT_DUE = Long.MIN_VALUE;
 
-  /** How often a memtable may be flushed early to free space. */
+  /** Minimum interval between early flushes that reclaim disk space. */
   private static final long RELIEF_NANOS = 1_000_000_000L;
 
   private final EngineCore core;
@@ -57,8 +56,9 @@ final class CommitPath {
   private final List<Conditions.Refused> refused = new ArrayList<>();
   private final SlabPool slabs;
   private long relievedAt;
-  private volatile long syncDue = NOT_DUE; // when what was written has to be synced at the latest
-  private volatile boolean reliefWanted; // since relieve() looked, a group met a full disk
+  private volatile long syncDue = NOT_DUE; // deadline of the next interval sync
+  // a group found the disk full after the last reclaim attempt
+  private volatile boolean reliefWanted;
 
   CommitPath(EngineCore core, Indices indices, Wal wal, LogWriter log, SlabPool slabs) {
     this.core = core;
@@ -70,7 +70,7 @@ final class CommitPath {
     this.relievedAt = core.nanoClock().getAsLong() - RELIEF_NANOS;
   }
 
-  /** Writes and completes a group of commits. Never throws: what fails is told to the commits. */
+  /** Writes and completes a group of commits. Never throws: errors fail the commits' futures. */
   void write(List<Commit> group) {
     IOException failed = core.failure();
     if (failed != null) {
@@ -85,7 +85,7 @@ final class CommitPath {
       core.counters().conflicted(refused.size());
       refused.forEach(Conditions.Refused::tell);
     } catch (RuntimeException | Error e) {
-      // In the middle of something: nobody knows what is written. Who waits is told, and who comes.
+      // It is unknown how much was written, so fail these commits and all later ones.
       var cause = new IOException("a commit ended in the middle: " + e, e);
       core.fail(cause);
       failAll(group, cause);
@@ -148,15 +148,15 @@ final class CommitPath {
   }
 
   /**
-   * Whether the memtable can take a group: to be asked before it is in the log, since afterwards
-   * only a failure of the store is left. May wait. Small ones fit into what is kept back.
+   * Checks that there is native memory to insert a group. Call before logging the group: afterwards
+   * a shortage would fail the whole store. May block. Small groups fit into the headroom.
    */
   private boolean hasMemory(int bytes) {
     return (bytes < LARGE_BYTES && !core.memory().isOverdrawn())
         || NativeMemory.await(MEMORY_FACTOR * (long) bytes);
   }
 
-  /** Later is no answer to what this JVM can never take. */
+  /** Fails a group, with OVERLOADED only if a retry can ever succeed in this JVM. */
   private static void refuseForMemory(List<Commit> group, int bytes) {
     StoreException.Kind kind =
         MEMORY_FACTOR * (long) bytes > NativeMemory.limit()
@@ -170,7 +170,7 @@ final class CommitPath {
   /** Whether a group has to wait for background work. */
   boolean mustWait() {
     if (core.failed() || core.blockedBySpace()) {
-      return false; // waiting would not help: the commits are told
+      return false; // waiting would not help; the commits fail instead
     }
     View view = core.views().current();
     return (core.memory().isOverdrawn() && !view.frozen().isEmpty())
@@ -179,7 +179,7 @@ final class CommitPath {
         || view.version().maxLevel0() >= LEVEL0_STOP;
   }
 
-  /** How fast writers may be, so that background work keeps up without a stop. */
+  /** Returns the write rate limit that lets background work keep up without a stall. */
   long bytesPerSecond() {
     if (core.failed() || core.blockedBySpace()) {
       return WriteRate.UNLIMITED;
@@ -193,8 +193,8 @@ final class CommitPath {
   }
 
   /**
-   * Whether a group takes nothing but a write, a sync and an insertion: no new segment, no new
-   * memtable, no pause, nothing to be read.
+   * Whether a group needs only a write, a sync and an insertion: no new segment or memtable, no
+   * throttling and no reads.
    */
   boolean isSimple(List<Commit> group) {
     return group.stream().allMatch(commit -> commit.batch().expectations().isEmpty())
@@ -204,26 +204,26 @@ final class CommitPath {
         && log.fits(group, log.undeclared(indices.count()));
   }
 
-  /** How long until something has to be synced: 0 when it is late, -1 when there is nothing. */
+  /** Returns the time until the next interval sync: 0 if overdue, -1 if none is pending. */
   long nanosToSync() {
     long due = syncDue;
     return due == NOT_DUE ? -1 : Math.max(0, due - core.nanoClock().getAsLong());
   }
 
   /**
-   * Whether a sync will be due, or deletes may have to be moved towards the tables: what the log
-   * thread does when nothing is queued. Who writes in its place has to wake it for that.
+   * Whether an interval sync or a space reclaim is pending. The log thread does both when idle, so
+   * a caller that wrote inline must wake it.
    */
   boolean hasChores() {
     return syncDue != NOT_DUE || reliefWanted;
   }
 
-  /** Whether {@link #relieve} has to look once more. */
+  /** Whether {@link #relieve} must run again. */
   boolean wantsRelief() {
     return reliefWanted;
   }
 
-  /** Syncs what was written at an interval, when it is over. */
+  /** Syncs the log if the sync interval has expired. */
   void syncIfDue() {
     if (nanosToSync() == 0 && !core.failed()) {
       syncDue = NOT_DUE;
@@ -253,9 +253,9 @@ final class CommitPath {
   }
 
   /**
-   * Insertion does not wait for the sync where another thread can do it: nobody sees what is not
-   * published. When the sync fails the memtable keeps it all the same, for good: a store that
-   * failed publishes nothing more, and flushes nothing.
+   * Syncs the log and inserts the group, in parallel if the group is large. This is safe because
+   * unpublished entries are invisible. If the sync fails they stay in the memtable, but a failed
+   * store neither publishes nor flushes.
    */
   private void syncAndApply(List<Commit> group, long first, Memtable memtable) throws IOException {
     int operations = 0;
@@ -277,13 +277,13 @@ final class CommitPath {
   }
 
   /**
-   * When the disk is nearly full, moves deletes that are in memory only towards the tables, where
-   * they free what they hide.
+   * Triggers an early flush if the disk is nearly full, so that the memtable's tombstones can free
+   * space.
    *
-   * @return whether to ask again after a while
+   * @return whether to call again after a delay
    */
   boolean relieve() {
-    reliefWanted = false; // first: who writes meanwhile wants it to look again
+    reliefWanted = false; // cleared first, so that a concurrent request is not lost
     View view = core.views().current();
     if (core.failed() || view.active().isEmpty() || core.hasRoom()) {
       return false;
@@ -309,14 +309,17 @@ final class CommitPath {
     if (core.views().current().active().isEmpty()) {
       return;
     }
-    // Not needed for what is in the tables, but so that the log never has a hole behind them.
+    // The flushed data does not need this sync; it prevents a gap in the log before later batches.
     wal.force();
     core.tails().signal();
     core.views().rotate(new Memtable(wal.segment(), slabs));
     core.background().flush();
   }
 
-  /** Freezes the memtable if it has a batch up to that number, and few others wait. */
+  /**
+   * Freezes the memtable if it holds a batch up to {@code sequence} and the flush queue is not
+   * full.
+   */
   void rotateUpTo(long sequence) {
     View view = core.views().current();
     long before =
@@ -362,7 +365,10 @@ final class CommitPath {
     return admitted;
   }
 
-  /** Before anybody is refused, the log that is kept for those who follow it goes. */
+  /**
+   * Deletes the segments retained for log tails before any commit is rejected. Returns whether that
+   * freed enough space.
+   */
   private boolean makesRoom(long needed) {
     try {
       if (!wal.giveUpKept(needed)) {

@@ -13,28 +13,25 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Brings commits to the log, one group at a time. A group is what came while the previous one was
- * synced, and is written by the log thread; a caller that waits anyway and finds nobody else
- * writing writes its own, and one that volunteers what is queued by then, which saves two wake-ups.
- * Who writes holds the log; that commits are numbered, written and completed in one order rests on
- * it. Thread-safe.
+ * Implements group commit: the log thread writes, as one group, the commits that arrived during the
+ * previous sync. To save two wake-ups, a blocking caller writes its own commit if the log is idle,
+ * and {@link Volunteers} may write the queue inline. Every writer holds the log lock, so commits
+ * are numbered, written and completed in the same order. Thread-safe.
  */
 final class CommitQueue {
 
   /**
-   * Bytes of a group, unless a single batch has more: larger ones do not write faster, and delay
-   * who waits for the first.
+   * Maximum group size, unless one batch is larger. Larger groups add latency but no throughput.
    */
   private static final int GROUP_BYTES = 4 << 20;
 
   /**
-   * A write without a sync takes a few microseconds: who comes meanwhile waits for it like that,
-   * since to be written by another thread takes two wake-ups. In a queue no one would wait longer
-   * than a writer that lost its processor.
+   * Maximum time to spin for the log lock. An unsynced write takes a few microseconds, while a
+   * handoff to the log thread costs two wake-ups. The bound matters if the holder is descheduled.
    */
   private static final long SPIN_NANOS = TimeUnit.MICROSECONDS.toNanos(30);
 
-  /** As many as leave a processor to who writes. */
+  /** Leaves one processor for the lock holder. */
   private static final int MAX_SPINNING = Runtime.getRuntime().availableProcessors() - 1;
 
   private static final int FREE = 0;
@@ -44,13 +41,16 @@ final class CommitQueue {
   private static final long STALL_CHECK_MILLIS = 50;
   private static final long RELIEF_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Who meets a full disk does not wake a thread that is to sync later: it looks by itself. */
+  /**
+   * Bounds the sleep before a pending sync, because a writer that finds the disk full does not wake
+   * the log thread from it.
+   */
   private static final long LONGEST_SLEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Shorter pauses are put together: a thread cannot sleep for less. */
+  /** Shorter pauses are accumulated, because a thread cannot sleep for less. */
   private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
-  /** After such a piece of a pause it is looked at whether it is still needed. */
+  /** Interval at which a pause rechecks the rate limit. */
   private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final StoreOptions options;
@@ -58,20 +58,21 @@ final class CommitQueue {
   private final ConcurrentLinkedQueue<Commit> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicBoolean closing = new AtomicBoolean();
-  private final AtomicInteger log = new AtomicInteger(FREE); // whether somebody writes it
+  // FREE unless a thread is writing the log
+  private final AtomicInteger log = new AtomicInteger(FREE);
   private final AtomicInteger spinning = new AtomicInteger();
 
-  /** All up to here is to be in tables soon; for checkpoints. */
+  /** Sequence number up to which a checkpoint needs the memtables flushed. */
   private final AtomicLong flushWanted = new AtomicLong();
 
   private final Object progress = new Object();
-  private final List<Commit> group = new ArrayList<>(); // of the log thread
+  private final List<Commit> group = new ArrayList<>(); // log thread only
   private final Thread thread;
   private final Runnable lead = this::lead;
   private final Runnable wake = this::wake;
-  private long owedBytes; // of the log thread
+  private long owedBytes; // log thread only
   private volatile boolean parked;
-  private volatile boolean parkedForGood; // and not until a sync is due
+  private volatile boolean parkedForGood; // not merely until a sync is due
   private volatile boolean ended;
 
   CommitQueue(StoreOptions options, Engine engine) {
@@ -96,12 +97,12 @@ final class CommitQueue {
     return queuedBytes.get();
   }
 
-  /** Takes a commit, or completes it with a failure. Never blocks. */
+  /** Enqueues a commit, or fails it. Never blocks. */
   void add(Commit commit) {
     add(commit, Volunteers.NONE);
   }
 
-  /** As {@link #add(Commit)}, but that the calling thread may volunteer to write what is queued. */
+  /** Like {@link #add(Commit)}, but offers to let the calling thread write the queue. */
   void add(Commit commit, Volunteers volunteers) {
     if (closing.get()) {
       commit.fail(StoreException.Kind.CLOSED, "the store is closed");
@@ -109,7 +110,7 @@ final class CommitQueue {
     }
     long bytes = commit.batch().bytes();
     long waiting = queuedBytes.addAndGet(bytes);
-    // Where nothing else waits any batch is taken: OVERLOADED always means "later".
+    // An empty queue accepts a batch of any size, so OVERLOADED is always retryable.
     if (waiting > options.commitQueueBytes() && waiting > bytes) {
       queuedBytes.addAndGet(-bytes);
       commit.fail(
@@ -118,7 +119,7 @@ final class CommitQueue {
       return;
     }
     queue.add(commit);
-    // Who holds the log looks at the queue after giving it up, and wakes the thread then.
+    // A lock holder checks the queue after unlocking, and then wakes the log thread.
     if (parked && log.get() == FREE && !isTaken(volunteers)) {
       LockSupport.unpark(thread);
     }
@@ -127,7 +128,7 @@ final class CommitQueue {
     }
   }
 
-  /** An executor that is full, or was shut down, is nobody who writes: the commit is queued. */
+  /** Offers inline execution. Rejection by a full or stopped executor leaves the commit queued. */
   private boolean isTaken(Volunteers volunteers) {
     try {
       return volunteers.take(lead, wake);
@@ -137,10 +138,10 @@ final class CommitQueue {
   }
 
   /**
-   * Writes a commit on the calling thread, if nobody else writes or waits to, and if it takes no
-   * more than a write, a sync and an insertion.
+   * Writes a commit on the calling thread if the log is idle and the commit needs only a write, a
+   * sync and an insertion.
    *
-   * @return whether it is done; otherwise it is to be added
+   * @return true if the commit is complete, false if the caller must enqueue it
    */
   boolean writeAtOnce(Commit commit) {
     if (!queue.isEmpty() || !take(commit.durability())) {
@@ -167,7 +168,7 @@ final class CommitQueue {
     return log.compareAndSet(FREE, how) || (brief && spin(how));
   }
 
-  /** Waits a moment for who writes without a sync. */
+  /** Spins for the log lock while it is held for an unsynced write. */
   private boolean spin(int how) {
     try {
       if (spinning.incrementAndGet() > MAX_SPINNING) {
@@ -187,12 +188,12 @@ final class CommitQueue {
   }
 
   /**
-   * Writes what is queued on the calling thread, if that takes no more than a write, a sync and
-   * insertions. What it leaves is for the log thread.
+   * Writes the first queued group on the calling thread if it needs only a write, a sync and
+   * insertions. The log thread handles the rest.
    */
   private void lead() {
     if (queue.isEmpty() || !log.compareAndSet(FREE, HELD)) {
-      return; // who holds the log looks at the queue after giving it up
+      return; // the lock holder checks the queue after unlocking
     }
     List<Commit> first = new ArrayList<>();
     try {
@@ -213,7 +214,9 @@ final class CommitQueue {
     }
   }
 
-  /** Finds a group at the head of the queue, which changes at its tail only. */
+  /**
+   * Collects a group from the head of the queue and returns its size. Other threads only append.
+   */
   private long firstGroup(List<Commit> first) {
     long bytes = 0;
     for (Commit commit : queue) {
@@ -239,11 +242,11 @@ final class CommitQueue {
   }
 
   /**
-   * Has all up to a batch frozen, and waits a while for background work to get on.
+   * Requests a flush up to a sequence number, and waits briefly for background progress.
    *
    * @return whether the thread was interrupted
    */
-  @SuppressWarnings("WaitNotInLoop") // the caller looks again, whatever ended the wait
+  @SuppressWarnings("WaitNotInLoop") // the caller rechecks its condition
   boolean flushUpTo(long wanted) {
     flushWanted.accumulateAndGet(wanted, Math::max);
     LockSupport.unpark(thread);
@@ -267,14 +270,14 @@ final class CommitQueue {
     }
   }
 
-  /** Background work got on: who waits for it looks again. */
+  /** Wakes the threads that wait for background work. */
   void progressed() {
     synchronized (progress) {
       progress.notifyAll();
     }
   }
 
-  /** Refuses further commits, and ends when those that were added before are done. */
+  /** Rejects new commits and waits for the queued ones to complete. */
   void close() {
     closing.set(true);
     LockSupport.unpark(thread);
@@ -295,7 +298,7 @@ final class CommitQueue {
       boolean lookAgain = false;
       if (!worked) {
         if (closing.get()) {
-          return; // and keeps the log: nobody writes any more
+          return; // keeps the lock, so that no other thread can write
         }
         engine.syncIfDue();
         lookAgain = engine.relieve();
@@ -326,7 +329,7 @@ final class CommitQueue {
       return false;
     }
     holdBack(bytes);
-    // Before completion: who sees a commit done may count on its bytes being gone.
+    // Subtract first: once a commit is complete, its bytes must no longer count against the limit.
     queuedBytes.addAndGet(-bytes);
     if (!sync) {
       log.set(BRIEFLY);
@@ -340,12 +343,12 @@ final class CommitQueue {
   private void sleep(boolean lookAgain) {
     parkedForGood = !lookAgain;
     parked = true;
-    // In this order: who writes something to be synced later, meets a full disk, or adds a commit,
-    // sees that it is parked, or is seen here.
+    // Order matters. A writer that schedules a sync, finds the disk full or enqueues a commit
+    // either sees the flags above or is seen below.
     long toSync = engine.nanosToSync();
     if (queue.isEmpty() && !closing.get() && !engine.wantsRelief()) {
       if (toSync >= 0) {
-        parkedForGood = false; // it will look by itself: who writes meanwhile need not wake it
+        parkedForGood = false; // timed sleep: writers need not wake this thread for maintenance
         LockSupport.parkNanos(
             this, Math.min(toSync, lookAgain ? RELIEF_RETRY_NANOS : LONGEST_SLEEP_NANOS));
       } else if (lookAgain) {
@@ -358,7 +361,7 @@ final class CommitQueue {
     parkedForGood = false;
   }
 
-  /** A caller holds the log, and wakes this thread if there is something to do. */
+  /** Parks while a caller holds the log lock. That caller wakes this thread if work remains. */
   private void sleepBehindAnother() {
     parkedForGood = true;
     parked = true;
@@ -370,8 +373,8 @@ final class CommitQueue {
   }
 
   /**
-   * Lets background work catch up: the further it is behind, the slower commits are, and at the end
-   * they wait until it got on. The queue fills, and callers get OVERLOADED.
+   * Applies backpressure: delays commits as background work falls behind, and finally stalls them.
+   * The queue then fills and callers get OVERLOADED.
    */
   private void holdBack(long bytes) {
     if (owedBytes == 0 && engine.bytesPerSecond() == WriteRate.UNLIMITED && !engine.mustWait()) {
@@ -414,7 +417,7 @@ final class CommitQueue {
     owedBytes = Math.max(owedBytes, 0);
   }
 
-  /** When nobody writes any more. */
+  /** Fails the queued commits after the log thread has stopped. */
   private void rejectQueued() {
     Optional<IOException> failure = engine.failure();
     StoreException.Kind kind =

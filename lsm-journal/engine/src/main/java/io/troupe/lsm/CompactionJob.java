@@ -20,32 +20,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One compaction: a large one in parts, each a range of keys, which several threads may take. What
- * the parts write becomes visible at once, when all are done.
+ * Executes one compaction. A large one is split by key range into parts that run in parallel. Their
+ * outputs are installed atomically when all have finished.
  */
 final class CompactionJob {
 
   private static final byte[] START = new byte[0];
 
-  /** From a key on up to another; no end means the end of all keys. */
+  /** A key range and its output. A null {@code to} means no upper bound. */
   private record Part(byte[] from, byte @Nullable [] to, TableMerge output) {}
 
   private final EngineCore core;
   private final Versions versions;
   private final Throttle throttle;
   private final Compaction compaction;
-  private final View view; // keeps what lies deeper, as long as it is asked
+  private final View view; // pins the lower levels while they are queried
   private final int maxParts;
   private long[] snapshots = {};
-  private RangeTombstones ranges = RangeTombstones.NONE; // of all tables
+  private RangeTombstones ranges = RangeTombstones.NONE; // from all input tables
   private List<Part> parts = List.of();
   private final ArrayDeque<Part> waiting = new ArrayDeque<>();
   private int running;
   private @Nullable Throwable failure;
 
   /**
-   * @param view retained; given back by {@link #close}
-   * @param maxParts into how many parts it may be cut
+   * Creates a job.
+   *
+   * @param view an acquired view, released by {@link #close}
+   * @param maxParts maximum number of subcompactions
    */
   CompactionJob(
       EngineCore core,
@@ -67,9 +69,9 @@ final class CompactionJob {
   }
 
   /**
-   * Does all of it that no other thread does, and waits for those.
+   * Runs the unclaimed parts, waits for the others, and installs the result.
    *
-   * @throws NoSpaceException with nothing changed: to be run again
+   * @throws NoSpaceException if the disk is full; nothing has changed and the job can be retried
    */
   void run() throws IOException {
     if (compaction.kind() != Compaction.Kind.MERGE) {
@@ -79,7 +81,7 @@ final class CompactionJob {
     prepare();
     try {
       while (help()) {
-        // until none is left to be taken
+        // until every part is claimed
       }
       await();
       install();
@@ -91,7 +93,9 @@ final class CompactionJob {
     }
   }
 
-  /** Takes a part and does it. False when there is none to be taken. How it went is told to run. */
+  /**
+   * Claims and runs one part; returns false if none is left. Failures are thrown by {@link #run}.
+   */
   boolean help() {
     Part part;
     synchronized (waiting) {
@@ -118,14 +122,14 @@ final class CompactionJob {
     return true;
   }
 
-  /** Gives back the view. */
+  /** Releases the view. */
   void close() {
     core.views().release(view);
   }
 
-  /** For another attempt too. */
+  /** Splits the job into parts. Called again for each retry. */
   private void prepare() throws IOException {
-    // After the tables were chosen: who pins later sees the newest of all that is in them.
+    // Read after the inputs were picked: any later snapshot sees only their newest versions.
     snapshots = core.snapshots().all();
     List<RangeTombstones> lists = new ArrayList<>();
     for (TableMeta table : compaction.inputs()) {
@@ -153,7 +157,7 @@ final class CompactionJob {
     }
   }
 
-  /** Keys that cut it into parts of about equal size, between tables that are merged. */
+  /** Returns input table boundaries that split the job into parts of similar size. */
   private List<byte[]> cuts() {
     long partBytes = Math.max(compaction.bytes() / maxParts, 4 * core.options().tableBytes());
     List<byte[]> cuts = new ArrayList<>();

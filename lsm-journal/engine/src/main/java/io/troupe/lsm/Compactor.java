@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Runs compactions, and deletes tables that nobody reads any more. Thread-safe: each thread that
- * calls helps with a compaction that is under way, or begins one that can run beside them.
+ * Runs compactions and deletes obsolete tables. Thread-safe: each caller either helps with a
+ * running compaction or starts one that does not conflict with those running.
  */
 final class Compactor {
 
@@ -37,7 +37,7 @@ final class Compactor {
     this.throttle = throttle;
   }
 
-  /** Does what is needed most, and deletes tables that nobody reads any more. */
+  /** Performs the most urgent compaction work and deletes obsolete tables. */
   Engine.Step compact() throws IOException {
     deleteObsolete();
     for (CompactionJob job : jobs) {
@@ -49,7 +49,7 @@ final class Compactor {
     if (begun.isEmpty()) {
       return Engine.Step.IDLE;
     }
-    core.background().compact(); // others may find work beside it
+    core.background().compact(); // other threads may find work that does not conflict
     try {
       finish(begun.get());
     } catch (NoSpaceException e) {
@@ -58,11 +58,13 @@ final class Compactor {
     }
     core.blockedBySpace(false);
     deleteObsolete();
-    core.background().compact(); // others may have waited for its tables
+    core.background().compact(); // other threads may have been waiting for these tables
     return Engine.Step.MORE;
   }
 
-  /** Chooses a compaction that can run beside those in progress; to be given to {@link #finish}. */
+  /**
+   * Picks a compaction that does not conflict with those running. Pass the job to {@link #finish}.
+   */
   Optional<CompactionJob> begin() throws IOException {
     synchronized (picking) {
       if (core.failed()) {
@@ -90,7 +92,7 @@ final class Compactor {
     }
   }
 
-  /** The deletes of ranges in the tables of an index; kept while the version stays the same. */
+  /** Returns the range tombstones in an index's tables, cached per version. */
   private RangeTombstones ranges(Version version, int index) throws IOException {
     if (version != rangesOf) {
       ranges.clear();
@@ -121,7 +123,7 @@ final class Compactor {
     return job;
   }
 
-  /** Does it and ends it, whatever comes of it. */
+  /** Runs a job and releases its resources, even on failure. */
   void finish(CompactionJob job) throws IOException {
     try {
       core.space()
@@ -139,7 +141,7 @@ final class Compactor {
     }
   }
 
-  /** Deletes the tables that nobody can read any more. */
+  /** Deletes the tables that no view references. */
   void deleteObsolete() throws IOException {
     for (Optional<Long> next = core.views().pollObsolete();
         next.isPresent();

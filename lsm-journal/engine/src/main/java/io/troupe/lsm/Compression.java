@@ -3,7 +3,7 @@ package io.troupe.lsm;
 /** How the blocks of a table are compressed. A block that hardly shrinks is stored as it is. */
 public enum Compression {
   NONE,
-  /** Half the size for an inode or an event, at the speed of memory. */
+  /** Halves the size of an inode or event, at about memory speed. */
   LZ4,
   /** Smaller than {@link #LZ4}, and several times slower to read. */
   ZSTD

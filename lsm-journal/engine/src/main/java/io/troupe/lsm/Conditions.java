@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides which batches of a group find what they expect. {@link #observe} reads ahead on the
- * thread that commits; the log thread then looks at what came since: the batches before it in the
- * group, and the memtables. It reads tables only when a memtable was flushed in between.
+ * Checks the preconditions of the batches in a group. {@link #observe} reads the keys in advance on
+ * the committing thread. The log thread then checks only for newer writes, in the group's earlier
+ * batches and the memtables. It reads tables only if a memtable was flushed in between.
  */
 final class Conditions {
 
@@ -44,10 +44,13 @@ final class Conditions {
     this.core = core;
   }
 
-  /** What there is for the expectations of a batch now. Any thread; may read the disk. */
+  /**
+   * Reads the current sequence numbers of a batch's precondition keys. Thread-safe; may read from
+   * disk.
+   */
   Observed observe(WriteBatch batch) throws IOException {
     List<WriteBatch.Expectation> expectations = batch.expectations();
-    // The number first: the view then has everything up to it.
+    // Read the sequence number first, so that the view contains everything up to it.
     long asOf = core.visible();
     long[] sequences = new long[expectations.size()];
     View view = core.views().acquire();
@@ -62,9 +65,9 @@ final class Conditions {
   }
 
   /**
-   * The commits of a group that find what they expect, in order; they will be numbered from a
-   * sequence number on. The others are added to {@code refused}: they are to be told when the rest
-   * of the group is visible, so that who is refused sees why.
+   * Returns, in order, the commits whose preconditions hold; they will be numbered from {@code
+   * first}. The others are added to {@code refused}. Fail those only after the group is visible, so
+   * that their callers can read the conflicting write.
    */
   List<Commit> met(List<Commit> group, long first, List<Refused> refused) {
     boolean conditional = false;
@@ -105,7 +108,7 @@ final class Conditions {
     return met;
   }
 
-  /** A commit that must not happen, and why. */
+  /** A rejected commit and the reason. */
   record Refused(Commit commit, StoreException why) {
     void tell() {
       commit.done().completeExceptionally(why);
@@ -164,7 +167,7 @@ final class Conditions {
     return gone ? 0 : sequence;
   }
 
-  /** What the batches of a group that were let through have done. */
+  /** The effects of the batches accepted earlier in the same group. */
   private static final class Earlier {
     private final Map<Key, Long> keys = new HashMap<>();
     private final Map<Integer, GrowingTombstones> ranges = new HashMap<>();
@@ -180,7 +183,8 @@ final class Conditions {
     }
 
     /**
-     * The sequence number of a key, 0 when it was deleted, NOT_THERE when nothing was done to it.
+     * Returns a key's sequence number, 0 if it was deleted, or {@code NOT_THERE} if it is
+     * untouched.
      */
     long find(Index index, byte[] key) {
       GrowingTombstones deletes = ranges.get(index.id());

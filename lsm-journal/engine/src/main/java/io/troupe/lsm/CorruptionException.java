@@ -2,10 +2,7 @@ package io.troupe.lsm;
 
 import java.io.IOException;
 
-/**
- * Bytes of a file do not verify. The message names the file, the offset in bytes and what was
- * expected there.
- */
+/** Signals that a file is corrupt. The message names the file, the byte offset and the problem. */
 public final class CorruptionException extends IOException {
 
   private final String file;
@@ -23,12 +20,12 @@ public final class CorruptionException extends IOException {
     return file;
   }
 
-  /** Where in the file, in bytes from its start. */
+  /** Returns the byte offset in the file. */
   public long offset() {
     return offset;
   }
 
-  /** What was found there, without file and offset. */
+  /** Returns the description of the problem, without file and offset. */
   public String what() {
     return what;
   }

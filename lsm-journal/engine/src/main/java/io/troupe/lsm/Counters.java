@@ -3,7 +3,7 @@ package io.troupe.lsm;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What a store counts. Thread-safe. */
+/** The cumulative counters behind {@link StoreStats}. Thread-safe. */
 final class Counters {
 
   private final LongAdder commits = new LongAdder();
@@ -32,7 +32,7 @@ final class Counters {
     compactionWrittenBytes.add(written);
   }
 
-  /** The log was held back. */
+  /** Records the duration of a write stall. */
   void stalled(long nanos) {
     stallNanos.add(nanos);
   }

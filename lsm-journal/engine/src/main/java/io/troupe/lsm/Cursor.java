@@ -3,17 +3,16 @@ package io.troupe.lsm;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Walks over the entries of a range as they were when the cursor was made. For one thread at a
- * time. Close it: an open cursor keeps files from being deleted.
+ * Iterates over a key range as of the cursor's creation. Not thread-safe. An open cursor prevents
+ * the deletion of obsolete files, so close it promptly.
  */
 public interface Cursor extends AutoCloseable {
 
   /**
-   * Moves to the next entry; before the first call the cursor stands in front of the first.
+   * Advances to the next entry. A new cursor is positioned before the first entry.
    *
    * @return false at the end of the range
-   * @throws StoreException when the store is closed or a block does not verify; each further move
-   *     fails then, too
+   * @throws StoreException if the store is closed or a block is corrupt; all later calls fail too
    */
   boolean next();
 
@@ -24,18 +23,18 @@ public interface Cursor extends AutoCloseable {
   byte[] value();
 
   /**
-   * The key of the entry under the cursor, in place: valid until the next move or {@link #close},
-   * afterwards the memory holds something else. Read-only.
+   * Returns the current key without copying. Read-only, and valid only until {@link #next} or
+   * {@link #close}.
    */
   MemorySegment keySegment();
 
   /**
-   * The value of the entry under the cursor, in place: valid until the next move or {@link #close},
-   * afterwards the memory holds something else. Read-only.
+   * Returns the current value without copying. Read-only, and valid only until {@link #next} or
+   * {@link #close}.
    */
   MemorySegment valueSegment();
 
-  /** Number of the commit that wrote the entry under the cursor. */
+  /** Returns the sequence number of the commit that wrote the current entry. */
   long sequence();
 
   @Override

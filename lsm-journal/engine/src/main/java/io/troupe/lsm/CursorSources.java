@@ -17,12 +17,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything in a view that has versions of the keys of a range, merged; from the start of the
- * range, or from within, past what is known to be deleted.
+ * Opens merged cursors over a view's memtables and tables for one key range. A cursor begins at
+ * either end of the range, or inside it to skip a range tombstone.
  */
 final class CursorSources {
 
-  /** Where to begin: at a key, but past a deleted range in what is older than the delete. */
+  /**
+   * A start position: {@code past} for sources that are entirely older than the range tombstone,
+   * {@code at} for the others.
+   */
   private record Place(byte @Nullable [] at, byte @Nullable [] past, long olderThan) {
     byte @Nullable [] of(long highestSequence) {
       return highestSequence < olderThan ? past : at;
@@ -43,7 +46,7 @@ final class CursorSources {
     this.to = range.to().orElse(null);
   }
 
-  /** All deletes of ranges that reach into the range. */
+  /** Returns the range tombstones that overlap the key range. */
   RangeTombstones ranges() throws IOException {
     List<RangeTombstones> found = new ArrayList<>();
     add(found, view.active());
@@ -62,23 +65,27 @@ final class CursorSources {
     return found.isEmpty() ? RangeTombstones.NONE : RangeTombstones.union(found);
   }
 
-  /** From the start of the range on. */
+  /** Opens a cursor at the start of the range. */
   EntryCursor ascending() throws IOException {
     return merged(new Place(range.from(), null, 0), false);
   }
 
-  /** From a key on; where all is older than a delete, from the end of the deleted range on. */
+  /**
+   * Opens a cursor at {@code from}. Sources older than the tombstone start at its end, {@code
+   * past}.
+   */
   EntryCursor ascending(byte[] from, byte[] past, long olderThan) throws IOException {
     return merged(new Place(from, past, olderThan), false);
   }
 
-  /** From the end of the range downwards. */
+  /** Opens a reverse cursor at the end of the range. */
   EntryCursor descending() throws IOException {
     return merged(new Place(to, null, 0), true);
   }
 
   /**
-   * From a key downwards; where all is older than a delete, from in front of the range it deletes.
+   * Opens a reverse cursor below {@code before}. Sources older than the tombstone start below its
+   * first key, {@code past}.
    */
   EntryCursor descending(byte[] before, byte[] past, long olderThan) throws IOException {
     return merged(new Place(before, past, olderThan), true);
@@ -95,7 +102,7 @@ final class CursorSources {
 
   private EntryCursor merged(Place place, boolean descending) throws IOException {
     List<EntryCursor> sources = new ArrayList<>();
-    add(sources, view.active(), place.at(), descending); // may get newer ones at any time
+    add(sources, view.active(), place.at(), descending); // may receive newer entries at any time
     for (Memtable frozen : view.frozen()) {
       add(sources, frozen, place.of(frozen.lastSequence()), descending);
     }
@@ -149,7 +156,7 @@ final class CursorSources {
     }
   }
 
-  /** Tables that follow each other, as one; each is opened when the one before it is done. */
+  /** Concatenates consecutive tables, opening each on demand. */
   private final class Level implements EntryCursor {
     private final List<TableMeta> level;
     private final Place place;

@@ -29,12 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The store without its threads: {@link Store} runs each of {@link #write}, {@link #flush}, {@link
- * #compact} and {@link #prepare} on threads of its own, tests run them all on one. Reads come from
- * any thread.
+ * The store without its threads. {@link Store} runs {@link #write}, {@link #flush}, {@link
+ * #compact} and {@link #prepare} on dedicated threads; tests run them all on one. Any thread may
+ * read.
  *
- * <p>The order on disk that everything rests on: tables are synced, then the directory, then the
- * edit that names them, and only then are log segments and older tables given up.
+ * <p>Crash safety depends on this order: sync the tables, then the directory, then the manifest
+ * edit that references them, and only then delete log segments and older tables.
  */
 final class Engine implements AutoCloseable {
 
@@ -44,7 +44,7 @@ final class Engine implements AutoCloseable {
     MORE,
     /** There is nothing to do. */
     IDLE,
-    /** The disk is full: to be tried again when there may be room. */
+    /** The disk is full; retry later. */
     NO_SPACE
   }
 
@@ -138,7 +138,7 @@ final class Engine implements AutoCloseable {
 
   // ---- the log thread
 
-  /** Writes and completes a group of commits. Never throws: what fails is told to the commits. */
+  /** Writes and completes a group of commits. Never throws: errors fail the commits' futures. */
   void write(List<Commit> group) {
     commits.write(group);
   }
@@ -148,17 +148,17 @@ final class Engine implements AutoCloseable {
     return commits.mustWait();
   }
 
-  /** How fast writers may be, so that background work keeps up without a stop. */
+  /** Returns the write rate limit that lets background work keep up without a stall. */
   long bytesPerSecond() {
     return commits.bytesPerSecond();
   }
 
-  /** Whether a group takes nothing but a write, a sync and an insertion. */
+  /** Whether a group needs only a write, a sync and an insertion. */
   boolean isSimple(List<Commit> group) {
     return commits.isSimple(group);
   }
 
-  /** How long until something has to be synced: 0 when it is late, -1 when there is nothing. */
+  /** Returns the time until the next interval sync: 0 if overdue, -1 if none is pending. */
   long nanosToSync() {
     return commits.nanosToSync();
   }
@@ -168,20 +168,20 @@ final class Engine implements AutoCloseable {
     return commits.hasChores();
   }
 
-  /** Whether {@link #relieve} has to look once more. */
+  /** Whether {@link #relieve} must run again. */
   boolean wantsRelief() {
     return commits.wantsRelief();
   }
 
-  /** Syncs what was written at an interval, when it is over. */
+  /** Syncs the log if the sync interval has expired. */
   void syncIfDue() {
     commits.syncIfDue();
   }
 
   /**
-   * When the disk is nearly full, moves deletes that are in memory only towards the tables.
+   * Triggers an early flush if the disk is nearly full, so that tombstones can free space.
    *
-   * @return whether to ask again after a while
+   * @return whether to call again after a delay
    */
   boolean relieve() {
     return commits.relieve();
@@ -192,14 +192,14 @@ final class Engine implements AutoCloseable {
     try {
       commits.rotate();
     } catch (IOException e) {
-      core.fail(e); // a sync that is tried again would succeed, and prove nothing
+      core.fail(e); // a retried fsync would succeed without making the data durable
       throw e;
     }
   }
 
   // ---- background work
 
-  /** Makes the next log segment, and the reserve. */
+  /** Preallocates the next log segment and the reserve file. */
   Step prepare() throws IOException {
     if (core.failed()) {
       return Step.IDLE;
@@ -218,7 +218,7 @@ final class Engine implements AutoCloseable {
     return flush(view());
   }
 
-  /** As {@link #flush()}, by what was there at a moment, while the log thread goes on. */
+  /** Like {@link #flush()}, but based on a view that the log thread may have replaced since. */
   Step flush(View seen) throws IOException {
     return flusher.flush(seen);
   }
@@ -227,10 +227,7 @@ final class Engine implements AutoCloseable {
     return core.views().current();
   }
 
-  /**
-   * Does the compaction that is needed most and can run beside those in progress, and deletes
-   * tables that nobody reads any more. Any number of threads may.
-   */
+  /** Runs the most urgent non-conflicting compaction and deletes obsolete tables. Thread-safe. */
   Step compact() throws IOException {
     return compactor.compact();
   }
@@ -266,7 +263,7 @@ final class Engine implements AutoCloseable {
     return readers.getVersioned(index, key, pinned);
   }
 
-  /** What there is for the expectations of a batch; to be done before it is queued. */
+  /** Reads a batch's precondition keys. Call before enqueuing the batch. */
   Observed observe(WriteBatch batch) {
     return readers.observe(batch);
   }
@@ -279,7 +276,7 @@ final class Engine implements AutoCloseable {
     return readers.snapshot();
   }
 
-  /** Copies what is in tables; returns the number of the last batch that is in the copy. */
+  /** Copies the tables, and returns the sequence number of the last batch in the copy. */
   long checkpoint(Disk target, Optional<Disk> earlier) throws IOException {
     return new Checkpointer(core).copy(target, earlier);
   }
@@ -314,30 +311,33 @@ final class Engine implements AutoCloseable {
     }
   }
 
-  /** The newest visible batch. */
+  /** Returns the sequence number of the newest visible batch. */
   long lastSequence() {
     return core.visible();
   }
 
   /**
-   * Whether all batches up to a number are in tables. When they are not because nothing writes the
-   * memtable they are in, {@link #rotate} has to be called.
+   * Whether all batches up to {@code sequence} are in tables. Batches in the active memtable get
+   * there only after {@link #rotate}.
    */
   boolean isFlushed(long sequence) {
     return core.views().current().version().flushedSequence() >= sequence;
   }
 
-  /** Freezes the memtable if it has a batch up to that number, and if there is room for it. */
+  /**
+   * Freezes the memtable if it holds a batch up to {@code sequence} and the flush queue is not
+   * full.
+   */
   void rotateUpTo(long sequence) {
     commits.rotateUpTo(sequence);
   }
 
-  /** Whether flushes met a full disk. */
+  /** Whether background work is blocked by a full disk. */
   boolean blockedBySpace() {
     return core.blockedBySpace();
   }
 
-  /** Follows the log from a batch on. */
+  /** Tails the log, starting at sequence number {@code from}. */
   LogTail tail(long from, boolean durable, Runnable more) {
     core.checkOpen();
     if (from < 1 || from > core.visible() + 1) {
@@ -372,12 +372,12 @@ final class Engine implements AutoCloseable {
     return Optional.ofNullable(core.failure());
   }
 
-  /** Completed, on the thread that met it, with what ended writing for good. */
+  /** Completes with the fatal write error, on the thread that encountered it. */
   CompletionStage<IOException> whenFailed() {
     return core.whenFailed();
   }
 
-  /** What repairs gave up. */
+  /** Returns the data losses recorded by repairs. */
   Losses losses() {
     return core.losses();
   }
@@ -412,7 +412,7 @@ final class Engine implements AutoCloseable {
             pool.newestTaken() - view.version().walFrom() + 1);
   }
 
-  /** The log thread was held back for so long. */
+  /** Records the duration of a write stall. */
   void stalled(long nanos) {
     core.counters().stalled(nanos);
   }
@@ -434,12 +434,12 @@ final class Engine implements AutoCloseable {
         .toList();
   }
 
-  /** The first failure of writing counts: from then on the store reads only. */
+  /** Makes the store read-only after a write error. Only the first error is kept. */
   void fail(IOException e) {
     core.fail(e);
   }
 
-  /** Syncs and seals the log and gives everything back. The threads are to be stopped first. */
+  /** Syncs and seals the log and releases all resources. Stop the threads first. */
   @Override
   public void close() throws IOException {
     core.close();
@@ -470,7 +470,7 @@ final class Engine implements AutoCloseable {
     }
   }
 
-  /** For the threads to end a merge early. */
+  /** Aborts running merges, so that the background threads can stop. */
   void stopMerging() {
     core.close();
   }

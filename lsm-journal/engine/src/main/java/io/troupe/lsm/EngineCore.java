@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the parts of an engine share. Thread-safe. */
+/** The state shared by the engine's components. Thread-safe. */
 final class EngineCore {
 
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
@@ -39,7 +39,7 @@ final class EngineCore {
   private volatile boolean closed;
   private final CompletableFuture<IOException> failure = new CompletableFuture<>();
 
-  /** What there is to merge in a version. */
+  /** The cached estimate of a version's pending compaction bytes. */
   private record Pending(Version version, long bytes) {}
 
   EngineCore(
@@ -95,12 +95,12 @@ final class EngineCore {
     return tables;
   }
 
-  /** Native memory, without that of the block cache. */
+  /** Returns the native memory budget, which excludes the block cache. */
   MemoryBudget memory() {
     return memory;
   }
 
-  /** What repairs gave up. */
+  /** Returns the data losses recorded by repairs. */
   Losses losses() {
     return losses;
   }
@@ -110,8 +110,8 @@ final class EngineCore {
   }
 
   /**
-   * About how many bytes have to be merged until the tree is in shape: what writers are slowed down
-   * by, and merges sped up. Cheap while the version stays the same.
+   * Estimates the bytes to compact until every level meets its target. The estimate throttles
+   * writes and speeds up compaction. Cached per version.
    */
   long pendingCompactionBytes() {
     Version version = views.current().version();
@@ -127,7 +127,6 @@ final class EngineCore {
     return snapshots;
   }
 
-  /** Who follows the log. */
   Tails tails() {
     return tails;
   }
@@ -141,12 +140,12 @@ final class EngineCore {
     return visible;
   }
 
-  /** Readers see what was committed up to here; for the log thread. */
+  /** Makes the commits up to {@code sequence} visible. Called by the log writer. */
   void publish(long sequence) {
     visible = sequence;
   }
 
-  /** Whether background work met a full disk, and did not get on since. */
+  /** Whether background work found the disk full and has made no progress since. */
   boolean blockedBySpace() {
     return blockedBySpace;
   }
@@ -181,19 +180,19 @@ final class EngineCore {
     return failure.getNow(null);
   }
 
-  /** Completed with what ended writing for good, if something does. */
+  /** Completes with the fatal write error, if one occurs. */
   CompletionStage<IOException> whenFailed() {
     return failure.minimalCompletionStage();
   }
 
-  /** The first failure of writing counts: from then on the store reads only. */
+  /** Makes the store read-only after a write error. Only the first error is kept. */
   void fail(IOException e) {
     if (failure.complete(e)) {
       LOG.error("store failed, writes are refused until it is opened again: {}", e.toString());
     }
   }
 
-  /** No reads from now on; merges end early. */
+  /** Rejects further reads and aborts running merges. */
   void close() {
     closed = true;
   }

@@ -16,7 +16,7 @@ import io.troupe.lsm.wal.WalSegments;
 import java.io.IOException;
 import java.util.List;
 
-/** Writes memtables as tables, and gives up the log behind them. For one thread. */
+/** Flushes memtables to tables and releases the log segments that they covered. Not thread-safe. */
 final class Flusher {
 
   private final EngineCore core;
@@ -34,8 +34,9 @@ final class Flusher {
   /**
    * Writes the oldest frozen memtable to level 0.
    *
-   * @param view what there was at one moment. The log is needed from the memtable on that came next
-   *     then; looked for again it may be a later one, since the log thread freezes them meanwhile
+   * @param view determines both that memtable and its successor, whose log must be kept. Reading
+   *     the current view again could yield a later successor, because the log thread rotates
+   *     concurrently
    */
   Engine.Step flush(View view) throws IOException {
     List<Memtable> frozen = view.frozen();
@@ -55,7 +56,7 @@ final class Flusher {
     } catch (NoSpaceException e) {
       if (segments.release(core.views().current().version().walFrom(), false)) {
         core.space().changed();
-        return Engine.Step.MORE; // there may be room now
+        return Engine.Step.MORE; // there may be free space now
       }
       core.blockedBySpace(true);
       return Engine.Step.NO_SPACE;
@@ -70,7 +71,7 @@ final class Flusher {
 
   private void flush(Memtable memtable, long walFrom) throws IOException {
     var outputs = new TableMerge(core, versions.nextFile(), 0, throttle::flushed);
-    // Retained, so that the tables that may have what a delete hides can be asked.
+    // Pin the tables, which are queried to decide whether a tombstone is still needed.
     View view = core.views().acquire();
     try {
       for (int index = 0; index < memtable.indices(); index++) {

@@ -1,10 +1,10 @@
 package io.troupe.lsm;
 
 /**
- * One ordered key space of a store. Obtained from {@link Store#index}, valid for that store as long
- * as it is open.
+ * One ordered key space of a store, like a column family. Obtained from {@link Store#index} and
+ * valid while that store is open.
  *
- * @param name how callers know it, 1 to 255 bytes in UTF-8
- * @param id how files know it; means something within one store only
+ * @param name the name that callers use, 1 to 255 bytes in UTF-8
+ * @param id the identifier on disk, meaningful only within one store
  */
 public record Index(String name, int id) {}

@@ -17,7 +17,7 @@ final class Indices {
   private volatile Index[] byId = new Index[0];
   private int nextId;
 
-  /** The index of that name, made when there is none. */
+  /** Returns the named index, creating it if necessary. */
   synchronized Index index(String name) {
     Index known = byName.get(name);
     if (known != null) {
@@ -31,11 +31,11 @@ final class Indices {
     return add(new Index(name, nextId));
   }
 
-  /** An index that was found on disk. */
+  /** Registers an index with a given id, such as one found on disk. */
   synchronized Index add(Index index) {
     Index[] known = Arrays.copyOf(byId, Math.max(byId.length, index.id() + 1));
     for (int i = byId.length; i < known.length; i++) {
-      known[i] = index; // a place taken by nobody: its id does not match
+      known[i] = index; // placeholder for an unused slot; its id does not match
     }
     known[index.id()] = index;
     byId = known;
@@ -44,18 +44,17 @@ final class Indices {
     return index;
   }
 
-  /** Whether an index is one of these, and not of another store. */
+  /** Whether the index belongs to this store. */
   boolean has(Index index) {
     Index[] known = byId;
     return index.id() >= 0 && index.id() < known.length && known[index.id()].equals(index);
   }
 
-  /** All of them, by id. */
+  /** Returns all indices, ordered by id. */
   synchronized List<Index> all() {
     return byName.values().stream().sorted(Comparator.comparingInt(Index::id)).toList();
   }
 
-  /** The index that has an id. */
   Index byId(int id) {
     return byId[id];
   }

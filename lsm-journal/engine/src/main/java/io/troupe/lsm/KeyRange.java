@@ -6,8 +6,8 @@ import java.util.Optional;
 /**
  * A range of keys in unsigned byte order.
  *
- * @param from the first key of the range; empty for the start of the index
- * @param to the first key behind the range; absent for the end of the index
+ * @param from the inclusive lower bound; empty for the start of the index
+ * @param to the exclusive upper bound; absent for the end of the index
  */
 public record KeyRange(byte[] from, Optional<byte[]> to) {
 

@@ -14,12 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the log: all batches from one on, in order, first those that are there and then those
- * that come. Reads them from the segments; nothing is queued, so that one who does not poll costs
- * nothing. It does not keep segments from being given up either: who falls behind {@link
- * StoreOptions#walRetainBytes} gets COMPACTED.
+ * Tails the write-ahead log: returns existing and future batches in order. Batches are read from
+ * the segments, not queued, so an idle tail costs nothing. A tail does not pin segments: it fails
+ * with COMPACTED if it lags by more than {@link StoreOptions#walRetainBytes}.
  *
- * <p>Made by {@link Store#tail}. For one thread, which must not be interrupted while it polls.
+ * <p>Created by {@link Store#tail}. Use it from one thread, which must not be interrupted while
+ * polling.
  *
  * <pre>{@code
  * LogTail tail = store.tail(next, true, () -> self.tell(new Follow()));
@@ -40,7 +40,7 @@ public final class LogTail implements AutoCloseable {
   private final Tails tails;
   private final AtomicBoolean waiting = new AtomicBoolean();
   private boolean closed;
-  private volatile boolean refused; // once, and that was logged
+  private volatile boolean refused;
 
   LogTail(WalTail log, Indices indices, LongSupplier limit, Runnable more, Tails tails) {
     this.log = log;
@@ -52,11 +52,10 @@ public final class LogTail implements AutoCloseable {
   }
 
   /**
-   * The next batch. Empty when there is none yet: then the callback is called, once, when it may be
-   * there. Reads the page cache or the disk, and waits for nothing else.
+   * Returns the next batch. If there is none yet, returns empty and calls the callback once when
+   * one may be available. Blocks only for file reads.
    *
-   * @throws StoreException COMPACTED when it is not in the log any more, CORRUPT when it does not
-   *     verify
+   * @throws StoreException COMPACTED if the batch is no longer in the log, CORRUPT if it is damaged
    */
   public Optional<LoggedBatch> poll() {
     if (closed) {
@@ -65,7 +64,7 @@ public final class LogTail implements AutoCloseable {
     try {
       if (!log.next(limit.getAsLong())) {
         waiting.set(true);
-        // Once more: it may have come before anybody could know that it is waited for.
+        // Check again: the batch may have arrived before the flag was set.
         if (!log.next(limit.getAsLong())) {
           return Optional.empty();
         }
@@ -79,7 +78,7 @@ public final class LogTail implements AutoCloseable {
     }
   }
 
-  /** Number of the batch that {@link #poll} gives next. */
+  /** Returns the sequence number of the batch that {@link #poll} returns next. */
   public long position() {
     return log.position();
   }
@@ -96,8 +95,8 @@ public final class LogTail implements AutoCloseable {
   }
 
   /**
-   * There is more. On the thread that writes: what a follower throws, such as an executor that was
-   * shut down before the tail was closed, is no failure of the store.
+   * Runs the callback of a waiting tail, on the writing thread. An exception from the callback, for
+   * example from a stopped executor, must not fail the store.
    */
   void signal() {
     if (waiting.compareAndSet(true, false)) {
@@ -108,7 +107,7 @@ public final class LogTail implements AutoCloseable {
           refused = true;
           LOG.warn("who follows the log could not be told of more: {}", e.toString());
         }
-        waiting.set(true); // the next commit tells it again
+        waiting.set(true); // retry on the next commit
       }
     }
   }

@@ -13,11 +13,12 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Writes groups of commits: one frame, one write. For the log thread. Allocates nothing per commit.
+ * Appends each group of commits to the log as one frame, in one write. Callers must hold the log
+ * lock of {@link CommitQueue}. Allocates nothing per commit.
  */
 final class LogWriter {
 
-  /** The buffer grows to this and stays: more than a group has, unless it is one large batch. */
+  /** Maximum size of the reused buffer. Only a single large batch can exceed it. */
   private static final int MAX_BUFFER_BYTES = 5 << 20;
 
   private static final int FIRST_BUFFER_BYTES = 256 << 10;
@@ -28,8 +29,10 @@ final class LogWriter {
   private ByteBuffer buffer = NativeMemory.buffer(FIRST_BUFFER_BYTES);
 
   /**
-   * @param declared ids of the indices that the manifest or the log know
-   * @param epoch goes into every frame
+   * Creates a writer.
+   *
+   * @param declared ids of the indices already declared in the manifest or log
+   * @param epoch written into every frame
    */
   LogWriter(Wal wal, BitSet declared, int epoch) {
     this.wal = wal;
@@ -47,15 +50,15 @@ final class LogWriter {
   }
 
   /**
-   * Makes room in the log.
+   * Ensures that the log has space for a frame.
    *
-   * @throws io.troupe.lsm.disk.NoSpaceException when there is none; nothing is written
+   * @throws io.troupe.lsm.disk.NoSpaceException if the disk is full; nothing is written
    */
   void ensure(int frameBytes, int newIndices) throws IOException {
     wal.ensure(Math.addExact(frameBytes, newIndices * (255 + Operations.OVERHEAD_BYTES)));
   }
 
-  /** Whether there is room for a group without a new segment. */
+  /** Whether a group fits into the current segment. */
   boolean fits(List<Commit> group, int newIndices) {
     return wal.fits(frameBytes(group) + (long) newIndices * (255 + Operations.OVERHEAD_BYTES));
   }
@@ -65,7 +68,7 @@ final class LogWriter {
     return indices - declared.cardinality();
   }
 
-  /** Writes a group, numbered from a sequence number on, for which there is room. Not synced. */
+  /** Appends a group without syncing. Call {@link #ensure} first. */
   void write(
       List<Commit> group, long firstSequence, int frameBytes, int undeclared, Memtable memtable)
       throws IOException {

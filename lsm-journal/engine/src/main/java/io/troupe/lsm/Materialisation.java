@@ -3,16 +3,16 @@ package io.troupe.lsm;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A snapshot that is being written out as a store of its own, in the background. Closing the
- * snapshot does not disturb it; closing the store fails it. Thread-safe.
+ * A running background export of a snapshot to a new store. Closing the snapshot does not affect
+ * the export; closing the store fails it. Thread-safe.
  */
 public interface Materialisation {
 
   /**
-   * Completed with the number of entries when the new store is whole and durable, on a thread of
-   * its own. Fails with a {@link StoreException} (CLOSED, CORRUPT, NO_SPACE, FAILED: the directory
-   * then holds an unfinished copy, which is not opened as a store, and which the next attempt
-   * clears away), or with a {@link java.util.concurrent.CancellationException}.
+   * Completes on the export thread, with the number of entries, once the new store is durable.
+   * Fails with a {@link java.util.concurrent.CancellationException} or a {@link StoreException}
+   * (CLOSED, CORRUPT, NO_SPACE, FAILED). The directory then holds an incomplete copy, which cannot
+   * be opened and which the next attempt removes.
    */
   CompletionStage<Long> done();
 
@@ -22,6 +22,6 @@ public interface Materialisation {
   /** How many bytes of keys and values have been written so far. */
   long bytes();
 
-  /** Ends it soon. Without effect when it is done. */
+  /** Requests cancellation. Has no effect after completion. */
   void cancel();
 }

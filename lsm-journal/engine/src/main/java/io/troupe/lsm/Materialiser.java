@@ -22,9 +22,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes what a snapshot shows into sorted tables of a new store. Reads in pieces, each by a cursor
- * of its own, so that it keeps no table of the store from being deleted for long; rests after each
- * piece as long as that took, so that others get at least half of the disk.
+ * Exports a snapshot to the sorted tables of a new store. Opens a new cursor for each chunk, so
+ * that no table stays pinned for long. Pauses after each chunk for as long as the chunk took, which
+ * leaves at least half of the disk time to other work.
  */
 final class Materialiser implements Materialisation {
 
@@ -32,7 +32,7 @@ final class Materialiser implements Materialisation {
   private static final long MAX_REST_NANOS = 500_000_000L;
   private static final int BOTTOM = Version.LEVELS - 1;
 
-  /** What it reads: the entries of a range at the pinned sequence number. */
+  /** Opens cursors at the pinned sequence number. */
   interface Source {
     Cursor cursor(Index index, KeyRange range);
   }
@@ -53,7 +53,9 @@ final class Materialiser implements Materialisation {
   private @Nullable TableWriter writer;
 
   /**
-   * @param unpin called once at the end
+   * Creates an exporter.
+   *
+   * @param unpin called once when the export ends
    */
   Materialiser(
       Source source,
@@ -74,7 +76,7 @@ final class Materialiser implements Materialisation {
     }
   }
 
-  /** Does all of it. */
+  /** Runs the whole export on the calling thread. */
   void run() {
     @Nullable Throwable failure = null;
     try {

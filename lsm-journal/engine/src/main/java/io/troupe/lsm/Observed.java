@@ -1,11 +1,11 @@
 package io.troupe.lsm;
 
 /**
- * What was found for the expectations of a batch before it was queued, so that the log thread only
- * has to look at what came since.
+ * The state of a batch's precondition keys, read before enqueuing so that the log thread only has
+ * to check newer writes.
  *
- * @param asOf the newest sequence number that was looked at; -1 when nothing was
- * @param sequences for each expectation the sequence number of its key, 0 where it was absent
+ * @param asOf the sequence number at which the keys were read, or -1 if they were not
+ * @param sequences the sequence number of each precondition's key, or 0 if it was absent
  */
 record Observed(long asOf, long[] sequences) {
 

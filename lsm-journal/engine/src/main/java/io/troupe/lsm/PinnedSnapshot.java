@@ -8,7 +8,9 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot: a sequence number that merges respect until it is closed. */
+/**
+ * A snapshot that pins a sequence number, whose versions compaction preserves until it is closed.
+ */
 final class PinnedSnapshot implements Snapshot {
 
   private final Readers readers;
@@ -59,7 +61,7 @@ final class PinnedSnapshot implements Snapshot {
     return copy;
   }
 
-  /** For whoever brings the thread. */
+  /** Creates an exporter that the caller runs on its own thread. */
   Materialiser materialiser(Disk target, Selection selection) {
     return readers.materialiser(pinned(), target, selection);
   }

@@ -16,23 +16,23 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds one key. The sources are asked from the newest to the oldest, and all versions of a key in
- * one, deletes of ranges included, are newer than those in the next: the first answer is the
- * answer. Only changes of a counter are added to what older ones say.
+ * Looks up one key. Sources are searched from newest to oldest. All versions of a key in one
+ * source, including range tombstones, are newer than those in the next, so the first match wins.
+ * Only counter deltas are combined with older versions.
  */
 final class PointLookup {
 
-  /** Stands for a delete; compared by identity. */
+  /** Sentinel for a tombstone; compared by identity. */
   static final byte[] DELETED = new byte[0];
 
   private final byte[] key;
   private final long sequence;
   private final Found found;
-  private long bound; // only versions up to here are of interest any more
-  private long covered; // the newest delete of a range that was seen
+  private long bound; // highest sequence number still to search
+  private long covered; // newest covering range tombstone seen
   private boolean counting;
   private long sum;
-  private long newest; // of the changes that were added up
+  private long newest; // sequence number of the newest delta
 
   private PointLookup(byte[] key, long sequence, Found found) {
     this.key = key;
@@ -56,11 +56,11 @@ final class PointLookup {
   }
 
   /**
-   * The newest version up to a sequence number, with changes of a counter added up.
+   * Finds the newest version up to {@code sequence}, with counter deltas applied.
    *
-   * @param found says which, when there is one; to be released before the view
-   * @return whether there is one; false when it is in a range that was deleted since
-   * @throws StoreException when a counter was changed that is none
+   * @param found receives the version; release it before the view
+   * @return false if there is no version, or a newer range tombstone covers it
+   * @throws StoreException if a delta applies to a value that is not a counter
    */
   static boolean find(
       TableCache tables, View view, int index, byte[] key, long sequence, Found found)
@@ -69,7 +69,7 @@ final class PointLookup {
     return lookup.in(tables, view, index) ? lookup.answer() : lookup.sum();
   }
 
-  /** The newest value up to a sequence number, with its own; absent when there is none. */
+  /** Returns the newest value up to {@code sequence} with its sequence number, if any. */
   static Optional<Versioned> versioned(
       TableCache tables, View view, int index, byte[] key, long sequence) throws IOException {
     var found = new Found();
@@ -149,7 +149,7 @@ final class PointLookup {
     return false;
   }
 
-  /** Whether what was found needs no older version; if it does, it was released. */
+  /** Whether the version just found ends the search. If not, releases it. */
   private boolean counts() {
     if (found.sequence() < covered) {
       found.release();

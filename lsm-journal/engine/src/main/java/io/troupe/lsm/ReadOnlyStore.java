@@ -14,8 +14,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store opened by {@link Store#openReadOnly}: as it was found, log included. Nothing is written,
- * not even by way of repair. Thread-safe.
+ * A store opened by {@link Store#openReadOnly}, including the contents of its log. Writes nothing,
+ * not even for crash recovery. Thread-safe.
  */
 public final class ReadOnlyStore implements Reader, AutoCloseable {
 
@@ -94,12 +94,12 @@ public final class ReadOnlyStore implements Reader, AutoCloseable {
     return indices.stream().filter(index -> index.name().equals(name)).findFirst();
   }
 
-  /** As {@link Store#losses}. */
+  /** See {@link Store#losses}. */
   public List<Loss> losses(String prefix) {
     return core.losses().of(prefix);
   }
 
-  /** Number of the newest commit. */
+  /** Returns the sequence number of the newest commit. */
   public long lastSequence() {
     return core.visible();
   }
@@ -129,7 +129,7 @@ public final class ReadOnlyStore implements Reader, AutoCloseable {
     return readers.cursor(index, range, -1, true);
   }
 
-  /** Lets others write. */
+  /** Closes the store and releases the directory lock. */
   @Override
   public void close() throws IOException {
     core.close();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reading at the newest or at a pinned sequence number. Thread-safe. */
+/** Serves reads at the latest or at a pinned sequence number. Thread-safe. */
 final class Readers {
 
   private final EngineCore core;
@@ -20,8 +20,8 @@ final class Readers {
   }
 
   Optional<byte[]> get(Index index, byte[] key, long pinned) {
-    // The view first: whatever is visible when it was current is in it, and what came since is seen
-    // as a whole or not at all.
+    // Acquire the view before reading the sequence number. It holds everything that was visible
+    // while it was current, and each later batch entirely or not at all.
     View view = acquire();
     try {
       byte[] found =
@@ -105,7 +105,7 @@ final class Readers {
     return new PinnedSnapshot(this, core.snapshots().pin(core::visible));
   }
 
-  /** Copies what a pinned sequence number shows. */
+  /** Creates an exporter for the state at a pinned sequence number. */
   Materialiser materialiser(long pinned, Disk target, Selection selection) {
     core.checkOpen();
     List<Selection.Part> parts = selection.parts();

@@ -28,17 +28,16 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * The steps of opening a store: the manifest, the log behind what it says is in tables, then a
- * manifest and a segment of its own, so that nothing is ever appended to what an earlier process
- * wrote.
+ * Opens a store: loads the manifest, replays the unflushed log, and starts a new manifest and
+ * segment. Nothing is ever appended to a file that an earlier process wrote.
  */
 final class Recovery {
 
   /**
-   * What was found, and what was made ready.
+   * The recovered state and the resources opened for writing.
    *
-   * @param declared ids of the indices that the manifest or the log know
-   * @param memtables what the log holds, the newest first
+   * @param declared ids of the indices declared in the manifest or log
+   * @param memtables the replayed log, newest first
    */
   record Recovered(
       Indices indices,
@@ -69,13 +68,13 @@ final class Recovery {
   }
 
   /**
-   * What the disk holds, read and checked; nothing was changed.
+   * The on-disk state, read and verified without modifying it.
    *
-   * @param version none when there never was a store
-   * @param segments numbers of all segments of the log
-   * @param files numbers of all tables, also of those that belong to nobody
-   * @param memtables what the log holds, the newest first
-   * @param log how far it goes
+   * @param version empty if the directory has never held a store
+   * @param segments numbers of all log segments
+   * @param files numbers of all table files, including orphans
+   * @param memtables the replayed log, newest first
+   * @param log the end of the log
    */
   record Loaded(
       Optional<Version> version,
@@ -136,7 +135,7 @@ final class Recovery {
     var space = new Space(disk, options.reserveBytes(), nanoClock);
     space.retried(
         () -> {
-          Manifest.secure(disk); // files are about to be deleted on the word of it
+          Manifest.secure(disk); // files are about to be deleted based on the manifest
           WalReplay.secure(disk, loaded.log().unproven());
           return loaded;
         });
@@ -148,7 +147,8 @@ final class Recovery {
     space.changed();
     long last = loaded.lastSequence();
 
-    // Of what comes behind nothing was written: made ready by the earlier process, to be used now.
+    // Later segments were preallocated by the previous process but never written, and can be
+    // reused.
     long nextSegment = loaded.log().unused();
     long nextFile =
         Math.max(
@@ -173,14 +173,13 @@ final class Recovery {
     for (long segment : segments.reversed()) {
       if (segment >= nextSegment) {
         pool.recycle(WalReplay.fileName(segment));
-        // One by one, the highest first: whenever the power fails, none is missing in front of
-        // another.
+        // Sync each step, highest segment first, so that power loss cannot leave a gap.
         disk.sync();
       } else if (segment < oldest) {
         pool.recycle(WalReplay.fileName(segment));
       }
     }
-    disk.sync(); // before a file gets the header of another number, it must not have its old name
+    disk.sync(); // the rename must be durable before a recycled file gets a new header
     log.release(current.walFrom(), space.hasRoom(0));
     Wal wal = space.retried(() -> new Wal(pool, log, last));
     return new Recovered(
@@ -200,8 +199,7 @@ final class Recovery {
   }
 
   /**
-   * Tables that a flush or a merge had not finished, and merged ones that were not deleted any
-   * more.
+   * Deletes unreferenced tables: outputs of unfinished flushes or compactions, and leftover inputs.
    */
   private void deleteOrphans(Version version, List<Long> files) throws IOException {
     List<Long> known = version.all().stream().map(TableMeta::number).toList();

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Takes a checkpoint over into a new directory, once every byte of it has verified. */
+/** Verifies every byte of a checkpoint and restores it into a new directory. */
 final class Restore {
 
   private Restore() {}
@@ -54,7 +54,9 @@ final class Restore {
     }
   }
 
-  /** Index, filter and ranges, too, which a walk over the entries need not touch. */
+  /**
+   * Verifies a whole table, including the index, filter and range sections that iteration may skip.
+   */
   static void verify(Disk source, TableMeta table) throws IOException {
     String name = TableFormat.fileName(table.number());
     var check = new Verification(name);

@@ -6,14 +6,13 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Work that may be done by another thread while the one that has it waits for the disk: {@link
- * #offer} it, wait for the disk, {@link #finish}. Who offers does it at the end if the other thread
- * did not get to it: offering costs a wake-up, and never makes anything wait for one. One offer at
- * a time.
+ * Overlaps a task with a disk sync: call {@link #offer}, sync, then call {@link #finish}. If the
+ * helper thread has not started the task by then, the caller runs it, so the caller never waits for
+ * a wake-up. Holds one task at a time.
  */
 final class SecondThread {
 
-  /** The other thread is at work, and mostly about to end: to be woken would take as long. */
+  /** Time to spin before parking. The helper usually finishes within the latency of a wake-up. */
   private static final long SPIN_NANOS = 30_000;
 
   private static final int NOTHING = 0;
@@ -35,12 +34,12 @@ final class SecondThread {
     }
   }
 
-  /** Nobody helps. */
+  /** Returns an instance without a thread: {@link #finish} runs the task. */
   static SecondThread nobody() {
     return new SecondThread(false);
   }
 
-  /** A thread of its own helps, once it is started. */
+  /** Returns an instance with a helper thread, which {@link #start} starts. */
   static SecondThread thread() {
     return new SecondThread(true);
   }
@@ -51,7 +50,7 @@ final class SecondThread {
     }
   }
 
-  /** Ends the thread, which does not help any more. */
+  /** Asks the helper thread to stop, and returns it for joining. */
   Optional<Thread> stop() {
     stopped = true;
     LockSupport.unpark(thread);
@@ -65,7 +64,7 @@ final class SecondThread {
     LockSupport.unpark(thread);
   }
 
-  /** Returns when what was offered is done. */
+  /** Runs or awaits the offered task. */
   void finish() {
     if (state.compareAndSet(OFFERED, NOTHING)) {
       carryOut();
@@ -78,7 +77,7 @@ final class SecondThread {
     boolean interrupted = false;
     while (state.get() != DONE) {
       LockSupport.park(this);
-      interrupted |= Thread.interrupted(); // would keep park from waiting
+      interrupted |= Thread.interrupted(); // a set flag would make park return immediately
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
@@ -97,7 +96,7 @@ final class SecondThread {
         Thread waiter = waiting;
         try {
           carryOut();
-        } catch (Throwable e) { // handed to who waits for it
+        } catch (Throwable e) { // rethrown by the waiting thread
           failure = e;
         }
         state.set(DONE);

@@ -6,9 +6,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What of a store is copied: everything, or some ranges of some indices.
+ * The part of a store to export: everything, or key ranges of some indices.
  *
- * @param parts what to copy, ordered by index and key, without overlap; empty means everything
+ * @param parts disjoint ranges, ordered by index and key; empty means everything
  */
 public record Selection(List<Part> parts) {
 
@@ -32,7 +32,7 @@ public record Selection(List<Part> parts) {
     }
   }
 
-  /** Every index, whole. */
+  /** Selects all keys of all indices. */
   public static Selection all() {
     return new Selection(List.of());
   }
@@ -48,9 +48,10 @@ public record Selection(List<Part> parts) {
   }
 
   /**
-   * A range of an index besides.
+   * Returns this selection plus a range of an index.
    *
-   * @throws IllegalArgumentException when this is everything, or the range overlaps another
+   * @throws IllegalArgumentException if everything is already selected, or the range overlaps
+   *     another
    */
   public Selection and(Index index, KeyRange range) {
     if (parts.isEmpty()) {

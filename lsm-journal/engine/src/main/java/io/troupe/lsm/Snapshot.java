@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The state after one commit, for as long as it is open. Making one costs nothing; keeping one open
- * keeps overwritten and deleted entries on disk.
+ * A point-in-time view of the store. Creating one is free, but it keeps overwritten and deleted
+ * entries on disk until it is closed.
  */
 public interface Snapshot extends Reader, AutoCloseable {
 
@@ -13,14 +13,12 @@ public interface Snapshot extends Reader, AutoCloseable {
   long sequence();
 
   /**
-   * Begins to write what the snapshot shows into a directory as a store of its own, which {@link
-   * Store#open} and {@link Store#openReadOnly} open; values keep their sequence numbers. Slowly, in
-   * the background.
+   * Starts a throttled background export of this snapshot to a new store, which {@link Store#open}
+   * and {@link Store#openReadOnly} can open. Values keep their sequence numbers.
    *
-   * @param directory an empty one, or one that an unfinished copy was left in; created when it is
-   *     not there
-   * @throws IllegalStateException when the snapshot is closed
-   * @throws IOException when the directory cannot be created
+   * @param directory must be empty or hold an incomplete copy; created if missing
+   * @throws IllegalStateException if the snapshot is closed
+   * @throws IOException if the directory cannot be created
    */
   Materialisation materialise(Path directory, Selection selection) throws IOException;
 

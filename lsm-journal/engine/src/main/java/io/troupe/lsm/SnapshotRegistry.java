@@ -4,12 +4,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
-/** Which sequence numbers are pinned. Thread-safe. */
+/** Tracks the sequence numbers pinned by open snapshots. Thread-safe. */
 final class SnapshotRegistry {
 
   private final TreeMap<Long, Pin> pinned = new TreeMap<>();
 
-  /** How often a number is pinned, and since when. */
+  /** The reference count of a sequence number, and the time of its first pin. */
   private record Pin(int count, long sinceNanos) {}
 
   private final LongSupplier nanoClock;
@@ -19,8 +19,8 @@ final class SnapshotRegistry {
   }
 
   /**
-   * Pins the current sequence number. Read under the lock: a merge that asks afterwards sees either
-   * the pin, or older data only.
+   * Pins the current sequence number. It is read under the lock, so a compaction either sees the
+   * pin or has only older inputs.
    */
   synchronized long pin(LongSupplier current) {
     long sequence = current.getAsLong();
@@ -28,7 +28,7 @@ final class SnapshotRegistry {
     return sequence;
   }
 
-  /** Pins a sequence number that is pinned already once more. */
+  /** Adds a reference to an already pinned sequence number. */
   synchronized void pinAgain(long sequence) {
     if (!pinned.containsKey(sequence)) {
       throw new IllegalStateException("sequence number " + sequence + " is not pinned any more");
@@ -59,13 +59,13 @@ final class SnapshotRegistry {
     return pinned.values().stream().mapToInt(Pin::count).sum();
   }
 
-  /** The oldest one; {@code otherwise} when none is pinned. */
+  /** Returns the lowest pinned sequence number, or {@code otherwise} if there is none. */
   synchronized long oldest(long otherwise) {
     Map.Entry<Long, Pin> first = pinned.firstEntry();
     return first == null ? otherwise : first.getKey();
   }
 
-  /** For how long the oldest one has been pinned; 0 when none is. */
+  /** Returns the age of the oldest pin, or 0 if there is none. */
   synchronized long oldestNanos() {
     Map.Entry<Long, Pin> first = pinned.firstEntry();
     return first == null ? 0 : nanoClock.getAsLong() - first.getValue().sinceNanos();

@@ -10,25 +10,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Room on the disk. Below the low-water mark batches that grow are refused. A reserve, a file of
- * zeros, is given up when the background work meets a full disk all the same (others write there
- * too), so that deletes can free what they hide; it is made again when there is room. Thread-safe.
+ * Tracks free disk space. Below the low-water mark, batches that add data are rejected. If other
+ * programs fill the disk anyway, a zero-filled reserve file is deleted so that background work can
+ * still reclaim deleted data. The file is recreated when space returns. Thread-safe.
  */
 final class Space {
 
   private static final String RESERVE = "reserve";
   private static final int FILL_BYTES = 1 << 20;
 
-  /**
-   * The low-water mark is at most this part of the disk, so that small ones keep most of their
-   * room.
-   */
+  /** Caps the low-water mark at a fraction of the capacity, so that small disks stay usable. */
   private static final int LOW_WATER_PART = 8;
 
-  /** The reserve is this part of the low-water mark. */
+  /** Ratio of the low-water mark to the size of the reserve file. */
   private static final int RESERVE_PART = 4;
 
-  /** How old the known amount of free space may be. */
+  /** Maximum age of the cached free space. */
   private static final long STALE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Disk disk;
@@ -48,15 +45,15 @@ final class Space {
   }
 
   /**
-   * Whether there is room for more.
+   * Whether the free space is at or above the low-water mark.
    *
-   * @param pendingBytes what is in memory and still has to be written
+   * @param pendingBytes bytes in memory that have yet to be flushed
    */
   boolean hasRoom(long pendingBytes) {
     return free() - pendingBytes >= lowWaterBytes;
   }
 
-  /** Whether half of what is kept free is left for what has to go on; as {@link #hasRoom}. */
+  /** Like {@link #hasRoom}, but against half the low-water mark, the limit for essential writes. */
   boolean hasReserve(long pendingBytes) {
     return free() - pendingBytes >= lowWaterBytes / 2;
   }
@@ -68,7 +65,7 @@ final class Space {
       try {
         freeBytes = disk.freeBytes();
       } catch (IOException e) {
-        freeBytes = 0; // a disk that cannot say is no disk to grow on
+        freeBytes = 0; // treat unknown free space as a full disk
       }
     }
     return freeBytes;
@@ -78,12 +75,12 @@ final class Space {
     return freeBytes;
   }
 
-  /** Much was written or deleted: what is known of free space is old. */
+  /** Invalidates the cached free space after a large write or deletion. */
   void changed() {
     checkedAt = nanoClock.getAsLong() - 2 * STALE_NANOS;
   }
 
-  /** Makes the reserve if there is none and there is room for it. */
+  /** Creates the reserve file if it is missing and space allows. */
   synchronized void reserve() throws IOException {
     long bytes = lowWaterBytes / RESERVE_PART;
     if (reserved || bytes == 0 || disk.freeBytes() < lowWaterBytes + 2 * bytes) {
@@ -95,7 +92,7 @@ final class Space {
       for (long at = 0; at < bytes; at += zeros.capacity()) {
         zeros.clear();
         file.write(at, zeros);
-        file.force(); // piece by piece: one sync of it all would hold up the syncs of the log
+        file.force(); // sync per chunk: one large sync would delay log syncs
       }
       reserved = true;
     } catch (NoSpaceException e) {
@@ -104,7 +101,7 @@ final class Space {
     changed();
   }
 
-  /** Gives the reserve up. False when there is none. */
+  /** Deletes the reserve file. Returns false if there is none. */
   synchronized boolean release() throws IOException {
     if (!reserved) {
       return false;
@@ -115,12 +112,14 @@ final class Space {
     return true;
   }
 
-  /** Something that fails cleanly when the disk is full. */
+  /** An operation that fails cleanly on a full disk. */
   interface Work<T> {
     T run() throws IOException;
   }
 
-  /** Does it; once more when the disk was full and the reserve could be given up. */
+  /**
+   * Runs an operation. If the disk is full and a reserve file exists, deletes it and retries once.
+   */
   <T> T retried(Work<T> work) throws IOException {
     try {
       return work.run();

@@ -19,14 +19,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * An ordered key-value store in one directory, for one process at a time. Thread-safe.
  *
- * <p>Commits are queued and written in groups by one thread: a group is what came while the
- * previous one was synced. They complete in the order of their sequence numbers, and are visible to
- * readers from then on. More threads flush memtables, merge tables and prepare log segments; all of
- * them sleep when there is nothing to do.
+ * <p>The store uses group commit: one thread writes together all commits that arrived during the
+ * previous sync. Commits complete, and become visible, in sequence order. Background threads flush
+ * memtables, compact tables and preallocate log segments; they sleep when idle.
  *
- * <p>When the disk fails a write or a sync, the store goes on to be readable and refuses writes
- * with FAILED until it is opened again. When the disk is nearly full, batches that put something
- * get NO_SPACE, batches of deletes go on; it recovers by itself when there is room.
+ * <p>After a write or sync error, the store stays readable but rejects writes with FAILED until it
+ * is reopened. On a nearly full disk, batches with puts fail with NO_SPACE while delete-only
+ * batches succeed. Puts resume automatically when space is available.
  */
 public final class Store implements Reader, AutoCloseable {
 
@@ -53,23 +52,21 @@ public final class Store implements Reader, AutoCloseable {
   }
 
   /**
-   * Opens the store in a directory, which is created when it is not there.
+   * Opens the store in a directory, which is created if missing.
    *
-   * @throws CorruptionException when stored bytes do not verify; names the file and the offset
-   * @throws IOException when another process has it open, or the disk fails
+   * @throws CorruptionException if stored data is corrupt; names the file and offset
+   * @throws IOException if another process has the store open, or on an I/O error
    */
   public static Store open(Path directory, StoreOptions options) throws IOException {
     return open(FileDisk.in(directory), options);
   }
 
   /**
-   * Opens the store in a directory for reading only. Nothing is written, not even to repair what a
-   * crash left. Several processes may do so at a time, and none while another has the store open
-   * for writing; within a process, once.
+   * Opens a store read-only. Writes nothing, not even for crash recovery. Several processes may do
+   * so concurrently, once each, provided that none has the store open for writing.
    *
-   * @throws CorruptionException when stored bytes do not verify; names the file and the offset
-   * @throws IOException when there is no store, a process has it open for writing, or the disk
-   *     fails
+   * @throws CorruptionException if stored data is corrupt; names the file and offset
+   * @throws IOException if there is no store, if it is open for writing, or on an I/O error
    */
   public static ReadOnlyStore openReadOnly(Path directory, StoreOptions options)
       throws IOException {
@@ -77,14 +74,15 @@ public final class Store implements Reader, AutoCloseable {
   }
 
   /**
-   * Makes a store out of a checkpoint, which stays as it is, after verifying every byte of it.
+   * Verifies every byte of a checkpoint and restores it as a new store. The checkpoint is
+   * unchanged.
    *
-   * @param checkpoint a directory that {@link #checkpoint} or {@link Snapshot#materialise} wrote
-   * @param directory an empty one; created when it is not there
-   * @return the number of the last commit in it
-   * @throws CorruptionException when stored bytes do not verify: nothing was restored
-   * @throws IOException when the disk fails, or is full (which it says): what was copied is gone
-   *     again, the directory is not opened, and may be restored to once more
+   * @param checkpoint a directory written by {@link #checkpoint} or {@link Snapshot#materialise}
+   * @param directory an empty directory; created if missing
+   * @return the sequence number of the last restored commit
+   * @throws CorruptionException if the checkpoint is corrupt; nothing was restored
+   * @throws IOException on an I/O error or a full disk, as the message states. The copied files are
+   *     removed; the directory cannot be opened, but the restore can be retried
    */
   public static long restore(Path checkpoint, Path directory) throws IOException {
     return Restore.run(FileDisk.readOnly(checkpoint), FileDisk.in(directory), StoreOptions.small());
@@ -109,24 +107,30 @@ public final class Store implements Reader, AutoCloseable {
     return engine.index(name);
   }
 
-  /** All indices, by id: those that were written to, and those that {@link #index} made since. */
+  /**
+   * Returns all indices in id order, including those that {@link #index} created but that have not
+   * been written to.
+   */
   public List<Index> indices() {
     return engine.indices();
   }
 
-  /** Has threads that volunteer write the log, where another one would have to be woken for it. */
+  /**
+   * Sets the caller-runs policy, which lets committing threads write the log instead of waking the
+   * log thread.
+   */
   public void setVolunteers(Volunteers threads) {
     volunteers = threads;
   }
 
   /**
-   * Commits a batch atomically, over all its indices. Never blocks, but that a batch which {@link
-   * WriteBatch#expect expects} something may have to read from the disk.
+   * Commits a batch atomically across all its indices. Never blocks, except that a batch with
+   * {@link WriteBatch#expect preconditions} may read from disk.
    *
-   * @return the sequence number, completed on the thread that writes the log, which may be a {@link
-   *     Volunteers volunteer}: what depends on it has to be quick or go elsewhere. Fails with a
-   *     {@link StoreException}
-   * @throws IllegalArgumentException when the batch names an index of another store
+   * @return the sequence number, or a {@link StoreException}. Completed on the thread that writes
+   *     the log, possibly {@link Volunteers a caller}, so dependent stages must be fast or
+   *     asynchronous
+   * @throws IllegalArgumentException if the batch uses an index of another store
    */
   public CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
     Commit commit = begin(batch, durability);
@@ -137,9 +141,8 @@ public final class Store implements Reader, AutoCloseable {
   }
 
   /**
-   * As {@link #commit} with {@link Durability#OS}, but that the calling thread writes, where nobody
-   * else does and no sync is due: that takes a few microseconds, and to have it done by the log
-   * thread two wake-ups.
+   * Like {@link #commit} with {@link Durability#OS}, but writes on the calling thread if the log is
+   * idle and no sync is due. That takes a few microseconds and saves two wake-ups.
    */
   public CompletionStage<Long> commitHere(WriteBatch batch) {
     Commit commit = begin(batch, Durability.OS);
@@ -151,12 +154,12 @@ public final class Store implements Reader, AutoCloseable {
   }
 
   /**
-   * As {@link #commit}, and waits until it is done, whoever interrupts. Cheaper than waiting for
-   * {@code commit}: where nobody else writes the calling thread does, without a word to another.
-   * Not for actors: it blocks for a sync of the disk, or for as long as writers are held back.
+   * Commits a batch and waits uninterruptibly. Cheaper than awaiting {@link #commit}, because the
+   * calling thread writes the log if it is idle. Do not call from an actor: this method blocks for
+   * syncs and write stalls.
    *
    * @return the sequence number
-   * @throws StoreException when it failed
+   * @throws StoreException if the commit failed
    */
   public long commitAndWait(WriteBatch batch, Durability durability) {
     Commit commit = begin(batch, durability);
@@ -239,25 +242,24 @@ public final class Store implements Reader, AutoCloseable {
   }
 
   /**
-   * Makes a copy of the store in a directory, as of one moment while writes go on: at least all
-   * that was committed before the call. Tables become hard links where the directory is on the same
-   * file system: such a copy takes little time and, as long as the store keeps the tables too, no
-   * room. The copy is a store: to restore is to open it, or a copy of it that {@link #restore}
-   * made. Blocks until it is durable.
+   * Creates a point-in-time copy while writes continue, and blocks until it is durable. The copy
+   * includes every commit completed before the call. On the same file system, tables are
+   * hard-linked, which is fast and uses no space while the store still has them. The copy is itself
+   * a store: open it directly or pass it to {@link #restore}.
    *
-   * @param directory an empty one, or one that an unfinished checkpoint was left in (which is not
-   *     opened as a store); created when it is not there
-   * @return the number of the last commit in it
-   * @throws StoreException CLOSED, FAILED, or NO_SPACE when the memtable cannot be written
-   * @throws IOException when the copy cannot be written
+   * @param directory must be empty or hold an incomplete checkpoint (which cannot be opened);
+   *     created if missing
+   * @return the sequence number of the last commit in the copy
+   * @throws StoreException CLOSED, FAILED, or NO_SPACE if the memtable cannot be flushed
+   * @throws IOException if the copy cannot be written
    */
   public long checkpoint(Path directory) throws IOException {
     return checkpoint(FileDisk.in(directory), Optional.empty());
   }
 
   /**
-   * As {@link #checkpoint(Path)}, for a directory on another file system: tables that an earlier
-   * checkpoint there has, with the same content, are linked and not copied again.
+   * Like {@link #checkpoint(Path)}, but incremental, for a directory on another file system:
+   * identical tables of an earlier checkpoint there are hard-linked instead of copied.
    */
   public long checkpoint(Path directory, Path earlier) throws IOException {
     return checkpoint(FileDisk.in(directory), Optional.of(FileDisk.readOnly(earlier)));
@@ -289,64 +291,60 @@ public final class Store implements Reader, AutoCloseable {
   }
 
   /**
-   * Follows the log.
+   * Tails the write-ahead log.
    *
-   * @param from number of the first batch, at most one more than the newest
-   * @param durable whether to give only what is on stable storage; otherwise all that is visible
-   * @param more called when there may be more after {@link LogTail#poll} gave nothing, on the
-   *     thread that writes: to be quick, such as a message to an actor
+   * @param from sequence number of the first batch, at most the newest plus one
+   * @param durable true to return only synced batches, false to return all visible ones
+   * @param more called on the writing thread when a batch may be available after an empty {@link
+   *     LogTail#poll}; must be fast, like sending a message to an actor
    */
   public LogTail tail(long from, boolean durable, Runnable more) {
     return engine.tail(from, durable, more);
   }
 
-  /**
-   * Whether batches that put something are taken: false when the disk is nearly full. Cheap; up to
-   * 100 ms old.
-   */
+  /** Whether the disk has enough free space to accept puts. Cheap; up to 100 ms stale. */
   public boolean hasRoom() {
     return engine.hasRoom();
   }
 
   /**
-   * Whether the store can still afford what has to go on when the disk is nearly full, {@linkplain
-   * WriteBatch#reclaiming marked} as such: half of the reserve is left. As {@link #hasRoom}.
+   * Whether half of the reserved space remains for essential writes, those {@linkplain
+   * WriteBatch#reclaiming marked} to proceed on a nearly full disk. Cached like {@link #hasRoom}.
    */
   public boolean hasReserve() {
     return engine.hasReserve();
   }
 
-  /** Why the store refuses writes; empty while it does not. */
+  /** Returns the error that made the store read-only, if any. */
   public Optional<IOException> failure() {
     return engine.failure();
   }
 
   /**
-   * Completed with {@link #failure} when the store refuses writes for good: only opening it again
-   * helps, and a process that lives by it had better end and be started anew. Never completed while
-   * the disk is merely full, nor by {@link #close}. What depends on it has a thread of its own,
-   * which may block, and close the store.
+   * Completes with {@link #failure} when the store fails permanently. Only reopening recovers it,
+   * so a process that depends on the store should restart. Neither a full disk nor {@link #close}
+   * completes this stage. Dependent stages run on a dedicated thread, and may block or close the
+   * store.
    */
   public CompletionStage<IOException> whenFailed() {
     return failed;
   }
 
   /**
-   * What repairs ({@code troupe lsm repair}) had to give up of the indices whose names start with a
-   * prefix, until it is {@linkplain #resolveLosses resolved} for that prefix. A part that is lost
-   * looks as if it had never been written, so who relies on what it once wrote has to ask before it
-   * speaks. A loss without an {@link Loss#index index} may concern any index, whatever its name.
+   * Returns the data losses that {@code troupe lsm repair} recorded for indices with a name prefix,
+   * unless {@linkplain #resolveLosses resolved} for that prefix. Lost data looks as if it had never
+   * been written, so check this before relying on earlier writes. A loss without an {@link
+   * Loss#index index} may affect any index.
    */
   public List<Loss> losses(String prefix) {
     return engine.losses().of(prefix);
   }
 
   /**
-   * Says that the indices whose names start with a prefix are right again without what was lost:
-   * {@link #losses} does not tell it for that prefix any more. Durable on return; what was done
-   * about it has to be durable before.
+   * Marks losses as resolved for an index name prefix, so that {@link #losses} no longer reports
+   * them for it. Durable on return. Make any corrective writes durable first.
    *
-   * @throws IOException when it could not be written: the losses are told again
+   * @throws IOException if the change cannot be written; the losses are then reported again
    */
   public void resolveLosses(String prefix, Collection<Loss> losses) throws IOException {
     engine.losses().resolve(prefix, losses);
@@ -357,8 +355,7 @@ public final class Store implements Reader, AutoCloseable {
   }
 
   /**
-   * Completes what was committed before, makes all of it durable, and stops the threads. Later
-   * calls fail with CLOSED.
+   * Completes and syncs the pending commits, and stops the threads. Later calls fail with CLOSED.
    */
   @Override
   public void close() {
@@ -382,20 +379,23 @@ public final class Store implements Reader, AutoCloseable {
     }
   }
 
-  /** Who met the failure may hold the log, or be waited for by {@link #close}. */
+  /**
+   * Runs a failure callback on a new thread, because the failing thread may hold the log lock or be
+   * joined by {@link #close}.
+   */
   private static void onThreadOfItsOwn(Runnable telling) {
     try {
       Thread thread = new Thread(telling, "lsm-failed");
       thread.setDaemon(true);
       thread.start();
-    } catch (OutOfMemoryError e) { // no thread to be had, which may be what it failed of
+    } catch (OutOfMemoryError e) { // cannot create a thread, which may be why the store failed
       telling.run();
     }
   }
 
   /**
-   * Wakes the worker; the workers start with a look of their own, so that nothing is lost while the
-   * engine is opened.
+   * Wakes the workers. Each worker checks for work when it starts, so no signal is lost while the
+   * engine opens.
    */
   private final class Signals implements Background {
     @Override

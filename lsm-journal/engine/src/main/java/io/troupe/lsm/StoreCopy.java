@@ -13,10 +13,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Makes a store in an empty directory, so that it is never taken for whole before it is: a marker
- * is durable before the first file comes, and goes when everything else is durable. A directory
- * with the marker is not opened. What is not finished gives its room back: it may have filled the
- * disk of the store that it was copied from.
+ * Builds a copy of a store atomically in an empty directory. A marker file is synced before the
+ * first file is added, and removed once everything is durable; a directory with the marker cannot
+ * be opened. An unfinished copy is deleted, because it may have filled the source store's disk.
  */
 final class StoreCopy implements Closeable {
 
@@ -33,10 +32,9 @@ final class StoreCopy implements Closeable {
   }
 
   /**
-   * Begins a copy.
+   * Begins a copy, after deleting the files of an unfinished one.
    *
-   * @throws IOException when the directory has anything but what an unfinished copy left, which is
-   *     deleted
+   * @throws IOException if the directory contains anything else
    */
   static StoreCopy begin(Disk target) throws IOException {
     Closeable lock = target.lock();
@@ -50,7 +48,7 @@ final class StoreCopy implements Closeable {
       if (there.isEmpty()) {
         target.create(MARKER).close();
       }
-      target.sync(); // also of one that is there: who made it may have been killed before its sync
+      target.sync(); // even for an existing marker: its creator may have crashed before syncing
       for (String left : there) {
         if (!left.equals(MARKER)) {
           target.delete(left);
@@ -78,8 +76,8 @@ final class StoreCopy implements Closeable {
   }
 
   /**
-   * Takes a file over: by a link from the source, or from an earlier copy that has the same one, or
-   * as a copy.
+   * Adds a file by hard-linking the source or an identical file of an earlier copy, or else by
+   * copying.
    */
   void take(Disk source, String name, Optional<Disk> earlier) throws IOException {
     if (source.link(name, target)) {
@@ -94,7 +92,7 @@ final class StoreCopy implements Closeable {
     copy(source, name);
   }
 
-  /** Takes over a file that will be written to: as a copy. */
+  /** Copies a file. Required for files that will be modified. */
   void copy(Disk source, String name) throws IOException {
     ByteBuffer piece = NativeMemory.buffer(PIECE_BYTES);
     try (DiskFile from = source.open(name);
@@ -103,27 +101,27 @@ final class StoreCopy implements Closeable {
       for (long at = 0; at < size; at += piece.limit()) {
         read(name, from, at, size, piece);
         to.write(at, piece);
-        to.force(); // piece by piece: one sync of it all would hold up the syncs of the log
+        to.force(); // sync per chunk: one large sync would delay log syncs
         piece.flip();
       }
     }
   }
 
   /**
-   * Makes the copy a store: these tables and nothing else, all of which it has.
+   * Writes the manifest and removes the marker. All tables of the version must have been added.
    *
-   * @param losses what the source has lost, the copy never had
+   * @param losses the source's data losses, which the copy inherits
    */
   void finish(Version version, Losses losses) throws IOException {
     losses.copyTo(target);
     target.sync();
     Manifest.create(target, version, version.nextFile()).close();
-    whole = true; // but for the marker
+    whole = true; // only the marker is left to remove
     target.delete(MARKER);
     target.sync();
   }
 
-  /** Deletes what was copied when it was not finished. */
+  /** Deletes the copied files unless the copy was finished. */
   @Override
   public void close() throws IOException {
     try (lock) {

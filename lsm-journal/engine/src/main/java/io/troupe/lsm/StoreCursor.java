@@ -13,12 +13,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over a view as of a sequence number: for each key its newest version up to there, unless
- * that is a delete or in a range that was deleted since; changes of a counter are added up.
+ * Iterates over a view as of a sequence number. Returns each key's newest visible version, unless a
+ * point or range tombstone hides it. Counter deltas are summed.
  */
 final class StoreCursor implements Cursor {
 
-  /** Keys of a deleted range that are stepped over one by one before the rest is sought past. */
+  /** Number of range-deleted keys to skip individually before seeking past the rest. */
   private static final int SKIPS_BEFORE_SEEK = 16;
 
   private final Views views;
@@ -32,24 +32,23 @@ final class StoreCursor implements Cursor {
   private final CursorSources sources;
   private final RangeTombstones ranges;
   private EntryCursor entries;
-  private boolean behind; // whether entries has left the key already
-  private int fragment = -1; // of ranges, that the key is in
-  private int sought = -1; // the last one in which keys were stepped over
-  private int skipped; // how many of them
-  private boolean ahead; // whether entries stands on one that was not looked at
+  private boolean behind; // whether entries has advanced past the current key
+  private int fragment = -1; // range tombstone fragment containing the key
+  private int sought = -1; // last fragment in which keys were skipped
+  private int skipped; // keys skipped in that fragment
+  private boolean ahead; // whether entries is on an unprocessed entry
   private boolean closed;
   private boolean onEntry;
-  private @Nullable StoreException failure; // after it nobody knows where the sources stand
+  private @Nullable StoreException failure; // sticky: the sources' positions are undefined after it
   private byte[] key = new byte[64];
   private int keyLength;
   private MemorySegment memory = MemorySegment.NULL;
   private long valueOffset;
   private int valueLength;
-  private byte[] kept =
-      new byte[0]; // the value, where entries has to move on to know that it counts
+  private byte[] kept = new byte[0]; // copy of the value if entries must advance past it
   private long entrySequence;
 
-  /** Takes over a retained view. */
+  /** Takes ownership of an acquired view. */
   StoreCursor(
       Views views,
       View view,
@@ -159,8 +158,8 @@ final class StoreCursor implements Cursor {
   }
 
   /**
-   * Versions of a key come newest first: the first one up to the sequence number counts, the others
-   * are stepped over by the next move, so that the value can be looked at where it is.
+   * Advances to the next key. Versions arrive newest first, so the first visible one wins. The rest
+   * are skipped by the next call, which lets the value be read in place.
    */
   private boolean nextKey() throws IOException {
     if (onEntry && !behind) {
@@ -201,7 +200,7 @@ final class StoreCursor implements Cursor {
     return false;
   }
 
-  /** Versions of a key come oldest first: the last one up to the sequence number counts. */
+  /** Moves to the previous key. Versions arrive oldest first, so the last visible one wins. */
   private boolean previousKey() throws IOException {
     byte[] from = range.from();
     while (ahead) {
@@ -219,7 +218,7 @@ final class StoreCursor implements Cursor {
         if (entries.kind() == Kind.MERGE) {
           if (!present) {
             keepNumber(Delta.at(entries.valueMemory(), entries.valueOffset()));
-          } else if (valueLength == Delta.BYTES) { // else it is no counter, and stays
+          } else if (valueLength == Delta.BYTES) { // a non-counter value stays unchanged
             keepNumber(
                 Delta.at(memory, valueOffset)
                     + Delta.at(entries.valueMemory(), entries.valueOffset()));
@@ -249,7 +248,6 @@ final class StoreCursor implements Cursor {
     } while (ahead && isKey(entries.current()));
   }
 
-  /** Whether the key is not before the end of the range. */
   private boolean isBehind() {
     byte[] end = to;
     if (end == null) {
@@ -291,8 +289,8 @@ final class StoreCursor implements Cursor {
   // ---- counters
 
   /**
-   * Adds up the changes of a counter and its value; goes behind all versions of the key. A value
-   * that is no counter stays as it was: one wrong change must not stop all who come by.
+   * Sums a counter's deltas and base value, and advances past the key. A non-counter value is
+   * returned unchanged, so that one invalid increment does not fail every scan.
    */
   private void addUp(long deleted) throws IOException {
     entrySequence = entries.sequence();
@@ -317,7 +315,7 @@ final class StoreCursor implements Cursor {
     }
   }
 
-  /** Moves on; false when that is another key, or the end. */
+  /** Advances one entry. Returns false at another key or at the end. */
   private boolean nextVersion() throws IOException {
     ahead = entries.next();
     behind = ahead && !isKey(entries.current());
@@ -334,9 +332,9 @@ final class StoreCursor implements Cursor {
     valueLength = Delta.BYTES;
   }
 
-  // ---- ranges that were deleted
+  // ---- range tombstones
 
-  /** The newest delete of a range that covers the key, 0 when there is none. */
+  /** Returns the sequence number of the newest range tombstone that covers the key, or 0. */
   private long deleted() {
     if (ranges.isEmpty()) {
       return 0;
@@ -346,9 +344,8 @@ final class StoreCursor implements Cursor {
   }
 
   /**
-   * Steps over a key that is deleted, and over the rest of the range when there is much of it: what
-   * is older than the delete is not read. Once for each range; what is newer has to be stepped
-   * over.
+   * Skips a range-deleted key. After many such keys, seeks the sources that are older than the
+   * tombstone past it, once per fragment. Newer sources must still be scanned.
    */
   private void skipDeleted(long deleted) throws IOException {
     if (sought != fragment) {

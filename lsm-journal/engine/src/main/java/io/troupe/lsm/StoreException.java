@@ -1,19 +1,18 @@
 package io.troupe.lsm;
 
-/**
- * A store could not do what it was asked for; {@link #kind} says what the caller can do about it.
- */
+/** Signals a failed store operation. {@link #kind} indicates how the caller can react. */
 public final class StoreException extends RuntimeException {
 
-  /** What went wrong. */
+  /** The cause of the failure. */
   public enum Kind {
     /**
-     * The disk is (nearly) full; nothing was written. Deletes go on, and puts again once there is
-     * room.
+     * The disk is (nearly) full, or the batch can never fit into native memory; nothing was
+     * written. On a full disk deletes still succeed, and puts resume when space is freed.
      */
     NO_SPACE,
     /**
-     * More bytes wait for the log than its queue may hold; nothing was written. Try again later.
+     * The commit queue is full, or native memory is temporarily exhausted; nothing was written.
+     * Retry later.
      */
     OVERLOADED,
     /**
@@ -22,20 +21,19 @@ public final class StoreException extends RuntimeException {
      */
     FAILED,
     /**
-     * The batch expects a key at another sequence number than it has; nothing was written. Read
-     * again, decide again.
+     * A precondition of the batch failed; nothing was written. Read the key again before retrying.
      */
     CONFLICT,
-    /** A number was added to a key whose value is none: it does not have eight bytes. */
+    /** An increment was applied to a value that is not an eight-byte counter. */
     NO_COUNTER,
     /**
-     * The log does not reach back so far any more: who follows it has to begin from a copy of the
+     * The requested batch is no longer in the log. The reader must restart from a copy of the
      * store.
      */
     COMPACTED,
     /** The store was closed. */
     CLOSED,
-    /** Stored bytes do not verify. */
+    /** Stored data is corrupt. */
     CORRUPT
   }
 

@@ -5,29 +5,28 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * How a store uses its disk and memory; all sizes in bytes. {@link #defaults} suits a disk of some
- * GiB, {@link #small} one of 64 MiB.
+ * The disk and memory settings of a store; all sizes are in bytes. {@link #defaults} suits a disk
+ * of several GiB, {@link #small} one of 64 MiB.
  *
- * @param walSegmentBytes size of one segment of the write-ahead log, at least 64 KiB; 1 MiB is
- *     small
- * @param memtableBytes how much is collected in memory before it is written as a table
- * @param commitQueueBytes how much may wait for the log before commits fail with OVERLOADED
- * @param blockCacheBytes how much of the tables is kept in memory
- * @param maxOpenTables how many table files are kept open
+ * @param walSegmentBytes size of a write-ahead log segment, at least 64 KiB; 1 MiB is small
+ * @param memtableBytes size at which a memtable is flushed
+ * @param commitQueueBytes queue size above which commits fail with OVERLOADED
+ * @param blockCacheBytes capacity of the block cache
+ * @param maxOpenTables maximum number of table files kept open
  * @param tableBytes size at which a compaction starts the next table file
- * @param reserveBytes free disk space below which growing batches are refused
- * @param epoch goes into every frame of the log: tells who wrote, where several may have
- * @param compactionThreads how many compactions, or parts of one, may run at the same time
- * @param blockBytes how much of a table is read, checked and kept in memory at once, before
- *     compression; one entry may be larger
- * @param compression of the tables of each level, level 0 first; the last one counts for all levels
- *     below, too
- * @param syncIntervalNanos after how long commits of {@link Durability#INTERVAL} are synced
- * @param walRetainBytes how much of the log is kept longer than it is needed for recovery, for
- *     those who follow it ({@link Store#tail}); given up when the disk is nearly full
- * @param memoryBytes how much native memory memtables, and what cursors and merges read ahead, take
- *     together: writers are held back while it is too little. 0 for half of what the JVM may take
- *     ({@code -XX:MaxDirectMemorySize}, or as much as the heap); the cache of blocks comes on top
+ * @param reserveBytes free disk space below which batches that add data are rejected
+ * @param epoch written into every log frame to identify the writer
+ * @param compactionThreads maximum number of concurrent compactions or subcompactions
+ * @param blockBytes uncompressed size of a table block, the unit of reads, checksums and caching; a
+ *     single entry may be larger
+ * @param compression compression per level, level 0 first; the last element also applies to all
+ *     deeper levels
+ * @param syncIntervalNanos delay after which {@link Durability#INTERVAL} commits are synced
+ * @param walRetainBytes amount of log retained for {@link Store#tail} beyond what recovery needs;
+ *     deleted if the disk is nearly full
+ * @param memoryBytes native memory budget for memtables and read-ahead buffers, excluding the block
+ *     cache; writes stall while it is exceeded. 0 means half of the JVM's limit ({@code
+ *     -XX:MaxDirectMemorySize}, by default the heap size)
  */
 public record StoreOptions(
     int walSegmentBytes,
@@ -52,12 +51,15 @@ public record StoreOptions(
   private static final int MAX_BLOCK_BYTES = 1 << 20;
 
   /**
-   * Level 0 as well, though it is rewritten soon: a load of a million records took no longer with
-   * it, and was a quarter smaller at its end.
+   * Compresses even the short-lived level 0: loading a million records was no slower, and the
+   * result was a quarter smaller.
    */
   private static final List<Compression> LZ4 = List.of(Compression.LZ4);
 
-  /** One is written, some wait to be flushed, one is kept for the next, one is left to cursors. */
+  /**
+   * Memtable-sized shares of the budget: the frozen memtables, the active one, a spare, and one for
+   * cursors.
+   */
   private static final int MEMTABLES = CommitPath.MAX_FROZEN + 3;
 
   private static final int MIN_SEGMENT_BYTES =
@@ -100,7 +102,7 @@ public record StoreOptions(
     compression = List.copyOf(compression);
   }
 
-  /** With half of the JVM's native memory. */
+  /** Creates options that use half of the JVM's native memory. */
   public StoreOptions(
       int walSegmentBytes,
       long memtableBytes,
@@ -132,7 +134,7 @@ public record StoreOptions(
         0);
   }
 
-  /** With blocks of 4 KiB, LZ4 on all levels, and a sync each second for who wants it. */
+  /** Creates options with 4 KiB blocks, LZ4 on all levels and a sync interval of one second. */
   public StoreOptions(
       int walSegmentBytes,
       long memtableBytes,
@@ -164,7 +166,7 @@ public record StoreOptions(
     return compression.get(Math.min(level, compression.size() - 1));
   }
 
-  /** Of epoch 0; half of the processors may compact. */
+  /** Creates options with epoch 0 and one compaction thread per two processors. */
   public StoreOptions(
       int walSegmentBytes,
       long memtableBytes,
@@ -185,98 +187,101 @@ public record StoreOptions(
         Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
   }
 
-  /** The same with segments of the log of another size. */
+  /** Returns a copy with the given log segment size. */
   public StoreOptions withWalSegmentBytes(int bytes) {
     return edited(edit -> edit.walSegmentBytes = bytes);
   }
 
-  /** The same with memtables of another size. */
+  /** Returns a copy with the given memtable size. */
   public StoreOptions withMemtableBytes(long bytes) {
     return edited(edit -> edit.memtableBytes = bytes);
   }
 
-  /** The same with another bound on what waits for the log. */
+  /** Returns a copy with the given commit queue capacity. */
   public StoreOptions withCommitQueueBytes(long bytes) {
     return edited(edit -> edit.commitQueueBytes = bytes);
   }
 
-  /** The same with another cache of blocks. */
+  /** Returns a copy with the given block cache capacity. */
   public StoreOptions withBlockCacheBytes(long bytes) {
     return edited(edit -> edit.blockCacheBytes = bytes);
   }
 
-  /** The same with another number of open files. */
+  /** Returns a copy with the given limit on open table files. */
   public StoreOptions withMaxOpenTables(int count) {
     return edited(edit -> edit.maxOpenTables = count);
   }
 
-  /** The same with tables of another size. */
+  /** Returns a copy with the given target table size. */
   public StoreOptions withTableBytes(long bytes) {
     return edited(edit -> edit.tableBytes = bytes);
   }
 
-  /** The same with another low-water mark of the disk. */
+  /** Returns a copy with the given low-water mark for free disk space. */
   public StoreOptions withReserveBytes(long bytes) {
     return edited(edit -> edit.reserveBytes = bytes);
   }
 
-  /** The same in another epoch. */
+  /** Returns a copy with the given epoch. */
   public StoreOptions withEpoch(int number) {
     return edited(edit -> edit.epoch = number);
   }
 
-  /** The same with another number of compactions at a time. */
+  /** Returns a copy with the given number of compaction threads. */
   public StoreOptions withCompactionThreads(int count) {
     return edited(edit -> edit.compactionThreads = count);
   }
 
-  /** The same with another size of blocks. */
+  /** Returns a copy with the given block size. */
   public StoreOptions withBlockBytes(int bytes) {
     return edited(edit -> edit.blockBytes = bytes);
   }
 
-  /** The same with other compressions, level 0 first. */
+  /** Returns a copy with the given compression per level, level 0 first. */
   public StoreOptions withCompression(Compression... levels) {
     return edited(edit -> edit.compression = List.of(levels));
   }
 
-  /** The same with another interval. */
+  /** Returns a copy with the given sync interval. */
   public StoreOptions withSyncIntervalNanos(long nanos) {
     return edited(edit -> edit.syncIntervalNanos = nanos);
   }
 
-  /** The same with another bound on the log that is kept. */
+  /** Returns a copy with the given log retention. */
   public StoreOptions withWalRetainBytes(long bytes) {
     return edited(edit -> edit.walRetainBytes = bytes);
   }
 
-  /** The same with another share of native memory. */
+  /** Returns a copy with the given native memory budget. */
   public StoreOptions withMemoryBytes(long bytes) {
     return edited(edit -> edit.memoryBytes = bytes);
   }
 
-  /** For disks of some GiB and more. */
+  /** Returns options for disks of several GiB or more. */
   public static StoreOptions defaults() {
     return new StoreOptions(64 * MIB, 64L * MIB, 64L * MIB, 64L * MIB, 256, 16L * MIB, 128L * MIB);
   }
 
-  /** For disks from 64 MiB. */
+  /** Returns options for disks as small as 64 MiB. */
   public static StoreOptions small() {
     return new StoreOptions(MIB, 2L * MIB, 16L * MIB, 8L * MIB, 64, 2L * MIB, 8L * MIB);
   }
 
-  /** What memtables and cursors may take. */
+  /** Returns the effective memory budget for memtables and cursors. */
   long memoryLimit() {
     return memoryBytes > 0 ? memoryBytes : NativeMemory.limit() / 2;
   }
 
-  /** The same with memtables of which as many as there can be fit into some memory. */
+  /**
+   * Reduces the memtable size, if necessary, so that the maximum number of memtables fits the
+   * budget.
+   */
   StoreOptions fitting(long memory) {
     long largest = Math.max(1, memory / MEMTABLES);
     return memtableBytes <= largest ? this : withMemtableBytes(largest);
   }
 
-  /** What the methods above change, one at a time. */
+  /** A mutable copy for the {@code with} methods. */
   private static final class Edit {
     int walSegmentBytes;
     long memtableBytes;

@@ -3,34 +3,35 @@ package io.troupe.lsm;
 import java.util.List;
 
 /**
- * What a store did since it was opened, and holds now. Costs a few microseconds to take.
+ * A store's current gauges, and its counters since it was opened. Collecting them takes a few
+ * microseconds.
  *
- * @param lastSequence sequence number of the newest visible commit, 0 when there never was one
+ * @param lastSequence sequence number of the newest visible commit, or 0
  * @param commits batches committed
- * @param groups writes of the log; commits / groups is the mean size of a group
- * @param syncs syncs of the log for groups
- * @param queuedBytes bytes that wait for the log now
+ * @param groups log writes; commits / groups is the mean group size
+ * @param syncs log syncs for groups
+ * @param queuedBytes bytes in the commit queue
  * @param walBytes bytes written to the log
- * @param flushedBytes bytes of tables written from memtables
- * @param compactionReadBytes bytes of tables read by compactions
- * @param compactionWrittenBytes bytes of tables written by compactions
- * @param memtableBytes bytes in memory that are not in tables yet
- * @param frozenMemtables memtables that wait to be flushed
- * @param maxLevel0 tables on level 0 of the index that has most
- * @param tables how many tables there are
- * @param tableBytes their size
- * @param blockCacheBytes bytes of blocks in memory
- * @param freeBytes free space of the disk when it was last looked at
- * @param pendingCompactionBytes about how many bytes have to be merged until no level is too large
- * @param snapshots how many are open
- * @param oldestSnapshot what the oldest one pins; lastSequence when none is open
- * @param oldestSnapshotNanos for how long it has been open; 0 when none is
- * @param levels the levels that have tables, from 0 on
- * @param cacheHits blocks that reads found in memory
- * @param cacheMisses blocks that reads had to get from the disk
- * @param stallNanos for how long the log was held back until background work caught up
- * @param walSegments segments of the log that a start would read
- * @param conflicts batches refused because a key was not as they expected
+ * @param flushedBytes table bytes written by flushes
+ * @param compactionReadBytes table bytes read by compactions
+ * @param compactionWrittenBytes table bytes written by compactions
+ * @param memtableBytes unflushed bytes in memtables
+ * @param frozenMemtables memtables awaiting a flush
+ * @param maxLevel0 highest number of level-0 tables in any index
+ * @param tables number of tables
+ * @param tableBytes total size of the tables
+ * @param blockCacheBytes bytes in the block cache
+ * @param freeBytes free disk space at the last check
+ * @param pendingCompactionBytes estimated bytes to compact until every level meets its target
+ * @param snapshots number of open snapshots
+ * @param oldestSnapshot sequence number of the oldest snapshot, or lastSequence if there is none
+ * @param oldestSnapshotNanos age of the oldest snapshot, or 0
+ * @param levels the non-empty levels in ascending order
+ * @param cacheHits block cache hits
+ * @param cacheMisses block cache misses
+ * @param stallNanos total time that writes were delayed for background work
+ * @param walSegments log segments that recovery would replay
+ * @param conflicts batches rejected by a failed precondition
  */
 public record StoreStats(
     long lastSequence,
@@ -61,15 +62,15 @@ public record StoreStats(
     long conflicts) {
 
   /**
-   * The tables of one level, of all indices.
+   * The tables of one level, across all indices.
    *
-   * @param level 0 is what was flushed, higher ones were merged
-   * @param tables how many there are
-   * @param bytes their size
+   * @param level 0 for flush output, higher for compaction output
+   * @param tables number of tables
+   * @param bytes their total size
    */
   public record LevelStats(int level, int tables, long bytes) {}
 
-  /** Bytes written to the disk for each byte written to the log; 1 when nothing was. */
+  /** Returns the bytes written to disk per byte logged, or 1 if nothing was logged. */
   public double writeAmplification() {
     return walBytes == 0
         ? 1

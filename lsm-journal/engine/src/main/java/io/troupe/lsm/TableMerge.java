@@ -15,12 +15,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the tables of one flush, or of one part of a compaction. They belong to nobody until an
- * edit names them.
+ * Writes the output tables of a flush or subcompaction. They are unreferenced until a manifest edit
+ * adds them.
  */
 final class TableMerge {
 
-  /** Told of such pieces: often enough to spread the load of the disk evenly. */
+  /** Progress is reported in steps small enough to spread the disk load evenly. */
   private static final long PIECE_BYTES = 256 << 10;
 
   private final EngineCore core;
@@ -30,11 +30,13 @@ final class TableMerge {
   private final List<VersionEdit.Added> added = new ArrayList<>();
   private final List<Long> files = new ArrayList<>();
   private @Nullable TableWriter current;
-  private long told; // bytes of the current table
+  private long told; // for the current table
 
   /**
-   * @param level where the tables go
-   * @param wrote told how many bytes were written; may pause
+   * Creates a writer.
+   *
+   * @param level the output level
+   * @param wrote receives the number of bytes written; may block to throttle
    */
   TableMerge(EngineCore core, AtomicLong nextFile, int level, LongConsumer wrote) {
     this.core = core;
@@ -44,15 +46,15 @@ final class TableMerge {
   }
 
   /**
-   * Writes entries of an index; all versions of a key into the same table. Deletes of ranges are
-   * cut where tables end. Closes the cursor.
+   * Writes the entries of an index and closes the cursor. All versions of a key go into one table.
+   * Range tombstones are split at table boundaries.
    *
-   * @param cuts where tables end
-   * @throws StoreException CLOSED when the store is being closed
+   * @param cuts chooses the table boundaries
+   * @throws StoreException CLOSED if the store is closing
    */
   void write(EntryCursor entries, RangeTombstones ranges, int index, OutputCuts cuts)
       throws IOException {
-    byte[] start = new byte[0]; // of what the current table says something about
+    byte[] start = new byte[0]; // lower bound of the current table
     try (entries) {
       while (entries.next()) {
         if (core.isClosed()) {
@@ -81,12 +83,12 @@ final class TableMerge {
     return List.copyOf(added);
   }
 
-  /** The size of them. */
+  /** Returns the total size of the finished tables. */
   long bytes() {
     return added.stream().mapToLong(a -> a.table().bytes()).sum();
   }
 
-  /** Deletes them. Only while it is certain that no edit names them. */
+  /** Deletes the output tables. Call only if no manifest edit can reference them. */
   void abandon() throws IOException {
     TableWriter writer = current;
     if (writer != null) {

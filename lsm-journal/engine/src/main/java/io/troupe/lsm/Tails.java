@@ -3,7 +3,7 @@ package io.troupe.lsm;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Who follows the log, and is to be told when there is more of it. Thread-safe. */
+/** The open log tails, which are notified of new batches. Thread-safe. */
 final class Tails {
 
   private final List<LogTail> open = new CopyOnWriteArrayList<>();
@@ -16,7 +16,7 @@ final class Tails {
     open.remove(tail);
   }
 
-  /** For who wrote, synced or published. */
+  /** Notifies the tails after a write, sync or publish. */
   void signal() {
     if (!open.isEmpty()) {
       open.forEach(LogTail::signal);

@@ -4,10 +4,10 @@ import io.troupe.lsm.compaction.RateLimit;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Holds up merges as {@link RateLimit} says. Thread-safe. */
+/** Delays compactions according to a {@link RateLimit}. Thread-safe. */
 final class Throttle {
 
-  /** A pause is cut into such pieces, to notice that the store is being closed. */
+  /** Interval at which a pause checks whether the store is closing. */
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final EngineCore core;
@@ -18,12 +18,12 @@ final class Throttle {
     this.limit = new RateLimit(core.nanoClock().getAsLong());
   }
 
-  /** A flush wrote; it is never held up. */
+  /** Records bytes written by a flush. Flushes are never delayed. */
   synchronized void flushed(long bytes) {
     limit.flushed(bytes, core.nanoClock().getAsLong());
   }
 
-  /** A merge wrote, and pauses if it has to. */
+  /** Records bytes written by a compaction, and pauses if it exceeds the rate. */
   void merged(long bytes) {
     long pause;
     synchronized (this) {

@@ -5,7 +5,7 @@ import io.troupe.lsm.entry.EntryCursor;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** The versions of an ascending cursor in front of a key. */
+/** Limits an ascending cursor to the keys below an exclusive upper bound. */
 final class Until extends CursorOver {
 
   private final byte[] end;

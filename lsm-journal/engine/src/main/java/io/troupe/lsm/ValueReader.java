@@ -3,18 +3,18 @@ package io.troupe.lsm;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Looks at a value where it lies.
+ * Decodes a value in place, without copying it.
  *
- * @param <T> what it makes of the value
+ * @param <T> the result type
  */
 @FunctionalInterface
 public interface ValueReader<T> {
 
   /**
-   * Makes something of a value.
+   * Decodes a value.
    *
-   * @param value read-only, and valid during the call only: afterwards the memory holds something
-   *     else. Not to be kept, and to be looked at quickly, since it cannot be evicted meanwhile
+   * @param value read-only and valid only during the call. Return quickly, because its memory
+   *     cannot be evicted meanwhile
    */
   T read(MemorySegment value);
 }

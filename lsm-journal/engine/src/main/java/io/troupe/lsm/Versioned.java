@@ -1,10 +1,9 @@
 package io.troupe.lsm;
 
 /**
- * A value and the commit that wrote it: what {@link WriteBatch#expect} is given to change a value
- * only if nobody else did.
+ * A value with its sequence number, for compare-and-set with {@link WriteBatch#expect}.
  *
- * @param value not to be modified
- * @param sequence number of the commit that wrote it, at least 1
+ * @param value the value; do not modify it
+ * @param sequence sequence number of the commit that wrote the value, at least 1
  */
 public record Versioned(byte[] value, long sequence) {}

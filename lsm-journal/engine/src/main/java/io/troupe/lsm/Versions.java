@@ -11,7 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Changes the version: in the manifest first, then for readers. Thread-safe. */
+/**
+ * Applies version edits: appends each to the manifest, then publishes the new version. Thread-safe.
+ */
 final class Versions implements Closeable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
@@ -27,12 +29,12 @@ final class Versions implements Closeable {
     this.nextFile = new AtomicLong(nextFile);
   }
 
-  /** Gives out file numbers. */
+  /** Returns the file number allocator. */
   AtomicLong nextFile() {
     return nextFile;
   }
 
-  /** How readers get to see a version. */
+  /** Publishes a version to readers. */
   interface Install {
     void version(Version version);
   }

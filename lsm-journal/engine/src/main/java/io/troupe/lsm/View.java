@@ -7,16 +7,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * All that there is to read: the memtable that is written, those that wait to be flushed (the
- * newest first), the tables. Counts who uses it, so that files are deleted only when nobody can
- * read them.
+ * A reference-counted set of the active memtable, the frozen memtables (newest first) and the
+ * tables. Files are deleted only when no view in use references them.
  *
- * <p>Each read counts itself in and out, on a cache line that threads mostly have for themselves: a
- * single count would travel between processors with each get. So nobody knows how many users there
- * are before the view is {@link #retire}d. From then on nobody comes in, and who leaves adds up:
- * who came in was counted before it saw that the view was not retired, and so before anybody adds
- * up. Whatever order the lines are read in, a leave is missed rather than an entrance; and the last
- * one to leave misses nothing.
+ * <p>The count is striped across cache lines, because a single counter would bounce between
+ * processors on every read. It is summed only after {@link #retire}, which stops new readers. Each
+ * admitted reader incremented before it saw the view as not retired, and therefore before any
+ * summing. A sum can thus miss a decrement but never an increment, and the last reader to leave
+ * misses neither.
  */
 final class View {
 
@@ -52,21 +50,24 @@ final class View {
   }
 
   /**
-   * Counts one more user. False when the view is retired: it must not be used, and {@link #leave}
-   * has to be called all the same.
+   * Adds a reference. Returns false if the view is retired; the caller must then not use it, but
+   * must still call {@link #leave}.
    */
   boolean enter() {
     users.getAndIncrement(stripe());
     return !retired;
   }
 
-  /** One user less, whichever thread it is on. True for the last one of a retired view, once. */
+  /**
+   * Drops a reference, from any thread. Returns true exactly once, for a retired view's last
+   * reference.
+   */
   boolean leave() {
     users.getAndDecrement(stripe());
     return retired && isLast();
   }
 
-  /** Nobody comes in any more. True when nobody is in, once. */
+  /** Stops admitting readers. Returns true, at most once, if no references remain. */
   boolean retire() {
     retired = true;
     return isLast();

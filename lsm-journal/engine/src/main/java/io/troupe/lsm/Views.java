@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The current view, the views still in use, and the tables that no view has any more. Gives back
- * the memory of memtables that no view has any more. Thread-safe.
+ * Tracks the current view and older views still in use. Frees the memtables, and queues for
+ * deletion the tables, that no view references. Thread-safe.
  */
 final class Views {
 
@@ -25,10 +25,9 @@ final class Views {
   private final Runnable whenObsolete;
 
   /**
-   * The first view.
+   * Installs the initial view.
    *
-   * @param whenObsolete told when somebody who looked was the last who could read a table; must not
-   *     block
+   * @param whenObsolete called when the last reference to a table is dropped; must not block
    */
   Views(Memtable active, List<Memtable> frozen, Version version, Runnable whenObsolete) {
     this.whenObsolete = whenObsolete;
@@ -49,7 +48,7 @@ final class Views {
         return view;
       }
       release(view);
-      checkOpen(); // then there is a newer one
+      checkOpen(); // unless closed, a newer view exists
     }
   }
 
@@ -59,12 +58,12 @@ final class Views {
     }
   }
 
-  /** For a look that needs no file: not retained. */
+  /** Returns the current view without acquiring it. The caller must not read its files. */
   View current() {
     return current;
   }
 
-  /** A new memtable is written from now on. */
+  /** Freezes the active memtable and replaces it. */
   synchronized void rotate(Memtable fresh) {
     List<Memtable> frozen = new ArrayList<>();
     frozen.add(current.active());
@@ -72,7 +71,7 @@ final class Views {
     install(new View(fresh, List.copyOf(frozen), current.version()));
   }
 
-  /** The oldest frozen memtable is in tables. */
+  /** Installs the result of a flush and drops the oldest frozen memtable. */
   synchronized void flushed(Version version) {
     List<Memtable> frozen = current.frozen();
     install(new View(current.active(), List.copyOf(frozen.subList(0, frozen.size() - 1)), version));
@@ -82,7 +81,7 @@ final class Views {
     install(new View(current.active(), current.frozen(), version));
   }
 
-  /** A table that nobody can read any more, once. */
+  /** Removes and returns the number of an unreferenced table, if any. */
   synchronized Optional<Long> pollObsolete() {
     return Optional.ofNullable(obsolete.poll());
   }
@@ -98,9 +97,9 @@ final class Views {
   }
 
   /**
-   * No view can be acquired any more. Tables stay where they are.
+   * Rejects further acquisitions. Deletes no tables.
    *
-   * @param unused run once, when those that are in use are released; at once when there are none
+   * @param unused run once after the last view is released, or immediately if none is in use
    */
   void close(Runnable unused) {
     View last = current;

@@ -1,20 +1,20 @@
 package io.troupe.lsm;
 
 /**
- * Threads that have nothing to do until their commit is done, and may block: to write the log they
- * need no other thread to be woken.
+ * A caller-runs policy for log writes. A thread that may block, and is idle until its commit
+ * completes, can write the log itself instead of waking the log thread.
  */
 @FunctionalInterface
 public interface Volunteers {
-  /** Nobody: the log thread writes. */
+  /** Leaves all writes to the log thread. */
   Volunteers NONE = (here, elsewhere) -> false;
 
   /**
-   * Offers to write the log. Called on the thread that commits; returns at once.
+   * Offers the log write to the committing thread. Called on that thread; must not block.
    *
-   * @param here writes and syncs what is queued then, and so blocks
-   * @param elsewhere has the log thread do it
-   * @return whether one of both will be run soon, without waiting for anybody else
+   * @param here writes and syncs the queued commits; blocks
+   * @param elsewhere wakes the log thread instead
+   * @return true if one of the two tasks will run soon, without waiting for other work
    */
   boolean take(Runnable here, Runnable elsewhere);
 }

@@ -24,8 +24,10 @@ final class Worker {
   private volatile boolean stopped;
 
   /**
+   * Creates a worker.
+   *
    * @param progress called after each step
-   * @param failed told what ended the work
+   * @param failed receives the error that stopped the worker
    */
   Worker(String name, Task task, Runnable progress, Consumer<IOException> failed) {
     this.task = task;
@@ -46,7 +48,7 @@ final class Worker {
     LockSupport.unpark(thread);
   }
 
-  /** Ends after the current step. */
+  /** Asks the worker to stop after its current step. */
   void stop() {
     stopped = true;
     LockSupport.unpark(thread);
@@ -56,7 +58,6 @@ final class Worker {
     return thread;
   }
 
-  /** Waits for the end of a thread, whoever interrupts. */
   static void join(Thread ending) {
     boolean interrupted = false;
     while (ending.isAlive()) {

@@ -12,29 +12,28 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts, deletes and changes of counters that are committed together, in the order in which they
- * were added (the last one for a key wins), on condition of what they expect. Keys and values are
- * copied when they are added, into the form that they have in the log. Not thread-safe; handed over
- * at {@link Store#commit}: not to be changed afterwards.
+ * An atomic batch of puts, deletes and counter increments, with optional preconditions. Operations
+ * apply in insertion order, so the last one for a key wins. Keys and values are copied into the log
+ * encoding as they are added. Not thread-safe. Do not modify a batch after {@link Store#commit}.
  */
 public final class WriteBatch {
 
-  /** Longest key in bytes; the shortest has one. */
+  /** Maximum key length in bytes. The minimum is one. */
   public static final int MAX_KEY_BYTES = 4096;
 
-  /** Longest value in bytes. */
+  /** Maximum value length in bytes. */
   public static final int MAX_VALUE_BYTES = 16 << 20;
 
-  /** Most bytes of all operations together. */
+  /** Maximum encoded size of a batch's operations. */
   public static final int MAX_BYTES = 512 << 20;
 
   private static final int FIRST_BYTES = 512;
-  private static final int FAST_BYTES = 32 << 10; // what is smaller grows in fewer steps
+  private static final int FAST_BYTES = 32 << 10; // smaller buffers grow fourfold
   private static final byte[] NO_VALUE = new byte[0];
   private static final byte[] FIRST_KEY = {0};
   private static final byte[] BEHIND_ALL = behindAll();
 
-  /** Is told what a batch holds, see {@link #visit}. */
+  /** Receives the operations of a batch from {@link #visit}. */
   public interface Visitor {
     void put(Index index, byte[] key, byte[] value);
 
@@ -45,7 +44,7 @@ public final class WriteBatch {
     void add(Index index, byte[] key, long delta);
   }
 
-  /** What a key has to be at. */
+  /** A precondition: the key must have this sequence number. */
   record Expectation(Index index, byte[] key, long sequence) {}
 
   private final List<Expectation> expectations = new ArrayList<>();
@@ -56,8 +55,8 @@ public final class WriteBatch {
   private int size;
   private boolean grows;
   private boolean reclaims;
-  private boolean hasKeys; // and not only deletes of ranges
-  private @Nullable BatchKeys keys; // once something was added to a counter
+  private boolean hasKeys; // false if there are only range deletes
+  private @Nullable BatchKeys keys; // built on the first counter increment
 
   /** Sets the value of a key. */
   public WriteBatch put(Index index, byte[] key, byte[] value) {
@@ -70,18 +69,18 @@ public final class WriteBatch {
     return this;
   }
 
-  /** Removes a key, whether it is there or not. */
+  /** Deletes a key, which need not exist. */
   public WriteBatch delete(Index index, byte[] key) {
     add(index, Kind.DELETE, checked(key), NO_VALUE);
     return this;
   }
 
   /**
-   * Removes all keys of a range, in the time that one delete takes.
+   * Deletes a key range at the cost of a single delete.
    *
    * @param fromInclusive the first key of the range
-   * @param toExclusive the first key behind it
-   * @throws IllegalArgumentException when the range is empty
+   * @param toExclusive the first key after the range
+   * @throws IllegalArgumentException if the range is empty
    */
   public WriteBatch deleteRange(Index index, byte[] fromInclusive, byte[] toExclusive) {
     if (Arrays.compareUnsigned(checked(fromInclusive), checked(toExclusive)) >= 0) {
@@ -93,13 +92,14 @@ public final class WriteBatch {
   }
 
   /**
-   * Removes all keys of a range, in the time that one delete takes: those with a {@linkplain
-   * KeyRange#prefix prefix}, or {@linkplain KeyRange#all all} of an index. An empty range is none.
+   * Deletes a key range, such as a {@linkplain KeyRange#prefix prefix} or {@linkplain KeyRange#all
+   * a whole index}, at the cost of a single delete. An empty range is ignored.
    */
   public WriteBatch deleteRange(Index index, KeyRange range) {
     byte[] from = range.from().length == 0 ? FIRST_KEY : range.from();
     byte[] to = range.to().orElse(BEHIND_ALL);
-    if (from.length > MAX_KEY_BYTES) { // as the successor of a longest key is: begins behind that
+    if (from.length > MAX_KEY_BYTES) {
+      // such as a maximum-length key's successor: start at the next valid key
       Optional<byte[]> next = KeyRange.prefix(Arrays.copyOf(from, MAX_KEY_BYTES)).to();
       if (next.isEmpty()) {
         return this;
@@ -116,14 +116,14 @@ public final class WriteBatch {
   }
 
   /**
-   * Adds to a counter: to the number that the key has as its value, eight bytes big-endian, or to 0
-   * when there is none. Needs no read. Sums overflow silently.
+   * Increments a counter without reading it. A counter is an eight-byte big-endian value; an absent
+   * key counts as 0. Overflow wraps silently.
    *
-   * <p>So nobody looks whether the value is a number. What is added to another one is lost:
-   * cursors, and copies made by them, go on to show the value, and who gets that key is told with
-   * NO_COUNTER, until the key is put or deleted.
+   * <p>The existing value is not checked. An increment of a non-counter value is lost: cursors, and
+   * copies made with them, still show the value, while point reads fail with NO_COUNTER until the
+   * key is put or deleted.
    *
-   * @throws IllegalArgumentException when the batch itself puts a value that is no counter
+   * @throws IllegalArgumentException if this batch puts a non-counter value under the key
    */
   public WriteBatch add(Index index, byte[] key, long delta) {
     BatchKeys known = keys == null ? new BatchKeys(operations()) : keys;
@@ -134,7 +134,7 @@ public final class WriteBatch {
       Operations operation = new Operations().over(encoded, earlier, 1);
       operation.next();
       if (operation.kind() == Kind.DELETE) {
-        kind = Kind.PUT; // within a batch the last operation of a key counts alone
+        kind = Kind.PUT; // only a key's last operation in a batch takes effect
       } else if (operation.valueLength() != Delta.BYTES) {
         throw new IllegalArgumentException(
             "the batch puts a value of " + operation.valueLength() + " bytes: no counter");
@@ -150,25 +150,25 @@ public final class WriteBatch {
   }
 
   /**
-   * Makes the whole batch happen only if the key is still as it was read: decided at the moment of
-   * the commit, in order with all others. If it is not, the commit fails with CONFLICT and nothing
-   * happens. A batch that expects something may read the disk in {@link Store#commit}.
+   * Adds the precondition that a key is unchanged (compare-and-set). It is checked atomically, in
+   * commit order. If it does not hold, the whole commit fails with CONFLICT. A batch with
+   * preconditions may read from disk in {@link Store#commit}.
    *
-   * @param sequence as {@link Reader#getVersioned} or {@link Cursor#sequence} gave it, or what the
-   *     commit that wrote the key returned; 0: the key is absent
+   * @param sequence the key's sequence number, from {@link Reader#getVersioned}, {@link
+   *     Cursor#sequence} or the commit that wrote it; 0 to require an absent key
    */
   public WriteBatch expect(Index index, byte[] key, long sequence) {
     if (sequence < 0) {
       throw new IllegalArgumentException("sequence number " + sequence + ", at least 0");
     }
     expectations.add(new Expectation(index, checked(key).clone(), sequence));
-    expectedBytes += Operations.OVERHEAD_BYTES + key.length; // not in the log, but in the queue
+    expectedBytes += Operations.OVERHEAD_BYTES + key.length; // queued, though not logged
     return this;
   }
 
   /**
-   * Says that the batch frees more than it puts: it is accepted like one of deletes alone when the
-   * disk is nearly full.
+   * Marks the batch as freeing more space than it uses. On a nearly full disk it is then accepted
+   * like a delete-only batch.
    */
   public WriteBatch reclaiming() {
     reclaims = true;
@@ -176,8 +176,8 @@ public final class WriteBatch {
   }
 
   /**
-   * Tells a visitor what it does to keys, in order: who does the same to an empty batch gets one
-   * with the same effect. Several operations may have become one, but never changed order.
+   * Passes the operations to a visitor, in order. Replaying them into an empty batch has the same
+   * effect. Operations may have been coalesced, but never reordered.
    */
   public void visit(Visitor visitor) {
     Operations operations = operations();
@@ -213,17 +213,17 @@ public final class WriteBatch {
     }
   }
 
-  /** Whether it {@link #expect expects} something. */
+  /** Whether the batch has {@link #expect preconditions}. */
   public boolean isConditional() {
     return !expectations.isEmpty();
   }
 
-  /** How many operations it holds. */
+  /** Returns the number of operations. */
   public int size() {
     return size;
   }
 
-  /** About how many bytes it takes in the queue. */
+  /** Returns the batch's approximate size in the commit queue. */
   public long bytes() {
     return (long) encodedBytes + expectedBytes;
   }
@@ -232,12 +232,14 @@ public final class WriteBatch {
     return expectations;
   }
 
-  /** The indices that its operations name, each once. */
+  /** Returns the distinct indices that the operations use. */
   List<Index> indices() {
     return indices;
   }
 
-  /** The operations in the form of the log, {@link #encodedBytes} bytes of it. */
+  /**
+   * Returns the log encoding of the operations; the first {@link #encodedBytes} bytes are valid.
+   */
   byte[] encoded() {
     return encoded;
   }
@@ -246,14 +248,14 @@ public final class WriteBatch {
     return encodedBytes;
   }
 
-  /** A walk over the operations. */
+  /** Returns an iterator over the operations. */
   Operations operations() {
     return new Operations().over(encoded, 0, size);
   }
 
   /**
-   * Whether anything is put: such batches are refused when the disk is nearly full, deletes are
-   * not.
+   * Whether the batch adds data and is not {@link #reclaiming}. Such batches are rejected on a
+   * nearly full disk.
    */
   public boolean grows() {
     return grows && !reclaims;
@@ -291,8 +293,8 @@ public final class WriteBatch {
   }
 
   /**
-   * Turns what was put into a range into deletes: all operations of a batch have one sequence
-   * number, so that a delete of a range does not hide them.
+   * Converts this batch's earlier writes in a range to deletes. The range tombstone would not hide
+   * them, because it has the same sequence number.
    */
   private void deleteAdded(Index index, byte[] from, byte[] to) {
     if (!hasKeys) {
@@ -322,7 +324,7 @@ public final class WriteBatch {
     keys = null;
   }
 
-  /** Longer than a key may be, and so behind the last one. */
+  /** Returns an overlong key that sorts after every valid key. */
   private static byte[] behindAll() {
     byte[] behind = new byte[MAX_KEY_BYTES + 1];
     Arrays.fill(behind, (byte) 0xff);

@@ -1,22 +1,24 @@
 package io.troupe.lsm;
 
 /**
- * How fast writers may be while background work is behind. The rate falls by the same factor for
- * each step that it falls behind, and what counts as a step goes on within it: the memtable that
- * fills counts by how full it is, frozen as one, flushed as a table of level 0. So there is no
- * moment at which writers meet a wall, as long as they do not run into the limits themselves.
+ * Computes the write rate limit while background work lags. The rate falls exponentially with the
+ * lag, which is continuous: a memtable counts by its fill ratio while active, as one when frozen,
+ * and as one level-0 table when flushed. Writers therefore see no sudden stall before the hard
+ * limits.
  */
 final class WriteRate {
 
   static final long UNLIMITED = Long.MAX_VALUE;
 
-  /** Where writers begin to be slowed down: little of what a disk takes. */
+  /** The rate at which throttling starts. */
   private static final double FIRST_BYTES_PER_SECOND = 512 << 20;
 
-  /** What is left of it at the limits. */
+  /** The rate at the hard limits. */
   private static final double LAST_BYTES_PER_SECOND = 1 << 20;
 
-  /** Pending bytes at which they count, and at which they count for all: time of minutes. */
+  /**
+   * Pending compaction bytes at which throttling starts, and at which it peaks (minutes of work).
+   */
   private static final double SLOW_PENDING_BYTES = 8L << 30;
 
   private static final double STOP_PENDING_BYTES = 64L << 30;
@@ -24,12 +26,12 @@ final class WriteRate {
   private WriteRate() {}
 
   /**
-   * Bytes a second for writers.
+   * Returns the write rate limit.
    *
-   * @param level0 tables on level 0 of the index that has most
-   * @param frozen memtables that wait to be flushed
-   * @param fill how much of the memtable is full, 0 to 1
-   * @param pendingBytes what compactions have to write until all is in its place
+   * @param level0 highest number of level-0 tables in any index
+   * @param frozen number of memtables awaiting a flush
+   * @param fill fill ratio of the active memtable, 0 to 1
+   * @param pendingBytes pending compaction bytes
    */
   static long bytesPerSecond(int level0, int frozen, double fill, long pendingBytes) {
     double memory = frozen + Math.min(1, fill);

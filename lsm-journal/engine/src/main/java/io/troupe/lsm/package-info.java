@@ -10,14 +10,14 @@
  * }
  * }</pre>
  *
- * <p>What is acknowledged with {@link io.troupe.lsm.Durability#SYNC} survives loss of power; a
- * batch is there whole or not at all; what does not verify is reported, never returned. A {@link
- * io.troupe.lsm.WriteBatch} puts, deletes keys and ranges of them, and adds to counters, on
- * condition that what it expects still holds. A {@link io.troupe.lsm.Snapshot} reads the store as
- * it was at one moment; {@link io.troupe.lsm.Store#checkpoint} copies it to another directory.
+ * <p>A commit acknowledged with {@link io.troupe.lsm.Durability#SYNC} survives power loss. Batches
+ * are atomic. Corrupt data is reported, never returned. A {@link io.troupe.lsm.WriteBatch} puts
+ * keys, deletes keys and ranges, and increments counters, provided that its preconditions hold. A
+ * {@link io.troupe.lsm.Snapshot} is a point-in-time view; {@link io.troupe.lsm.Store#checkpoint}
+ * copies the store to another directory.
  *
- * <p>The types of this package are the promised interface, those of {@code tool} besides for who
- * looks after stores; the other packages below are not.
+ * <p>This package and the maintenance tools in {@code tool} are the engine's supported API. Its
+ * other subpackages are internal.
  */
 @NullMarked
 package io.troupe.lsm;

@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is on the disk at the moment in which somebody is told that a batch is done. */
+/** Checks what is durable at the moment a commit is acknowledged. */
 class AcknowledgedTest {
 
   private static final String LOG = "wal-";
   private static final long INTERVAL_NANOS = 1_000;
 
-  /** A memtable that takes several segments. */
+  /** One memtable spans several log segments. */
   private static final StoreOptions OPTIONS =
       new StoreOptions(64 << 10, 1 << 20, 1 << 20, 8 << 10, 3, 1 << 10, 0)
           .withSyncIntervalNanos(INTERVAL_NANOS);
@@ -44,7 +44,7 @@ class AcknowledgedTest {
     engine.close();
   }
 
-  /** Groups of many records go into the memtable while they are synced. */
+  /** Large groups are inserted into the memtable during the sync. */
   @ParameterizedTest
   @ValueSource(ints = {1, 31, 32, 100})
   void aSyncedBatchIsDurable(int records) {
@@ -125,7 +125,7 @@ class AcknowledgedTest {
     }
   }
 
-  /** Whether the log had unsynced bytes when it was told that the batch is done. */
+  /** Commits a batch, and returns whether the log had unsynced bytes at its acknowledgement. */
   private boolean commit(int records, Durability durability) {
     List<Boolean> unsynced = new ArrayList<>();
     engine.write(List.of(commit(batch(records), durability, unsynced)));

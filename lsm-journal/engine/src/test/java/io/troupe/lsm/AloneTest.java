@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The engine in a process that has nothing but what the README says that it needs. */
+/** Runs the engine in a process with only the dependencies that the README lists. */
 class AloneTest {
 
   private static final Pattern NEEDED = Pattern.compile(".*(aircompressor|slf4j-api)[^/]*\\.jar");
@@ -47,7 +47,6 @@ class AloneTest {
     }
   }
 
-  /** The process. */
   static final class User {
 
     private User() {}

@@ -171,7 +171,7 @@ class CheckpointTest {
   @Test
   void restoresOnlyWhatVerifies() throws Exception {
     Path copy = directory.resolve("copy");
-    byte[] value = new byte[20_000]; // that does not become small
+    byte[] value = new byte[20_000]; // incompressible
     new Random(1).nextBytes(value);
     try (Store store = Store.open(directory.resolve("store"), BUSY)) {
       StoreTest.commit(store, new WriteBatch().put(store.index("a"), bytes("k"), value));
@@ -210,7 +210,7 @@ class CheckpointTest {
     for (int at = 0; at < all.length; at++) {
       byte[] flipped = all.clone();
       flipped[at] ^= 1;
-      Files.delete(table); // of the store, too, since it is a link
+      Files.delete(table); // a hard link shared with the store
       Files.write(table, flipped);
       Path target = directory.resolve("bad" + at);
       assertThatThrownBy(() -> Store.restore(copy, target))
@@ -283,7 +283,7 @@ class CheckpointTest {
     try (Store store = Store.open(source, StoreOptions.small())) {
       StoreTest.commit(store, new WriteBatch().put(store.index("a"), bytes("k"), bytes("v")));
     }
-    Files.write(source.resolve("fresh-7.tmp"), new byte[10]); // what a crash leaves
+    Files.write(source.resolve("fresh-7.tmp"), new byte[10]); // crash debris
     Files.write(source.resolve("00000000000000ff.sst"), new byte[10]);
     List<String> before = listing(source);
 

@@ -98,7 +98,7 @@ class CommitQueueTest {
         assertThat(store.get(index, key(i))).isPresent();
       }
 
-      assertThat(atOnce).isGreaterThan(100); // not where the log thread is just awake
+      assertThat(atOnce).isGreaterThan(100); // not while the log thread is awake
       assertThat(disk.hasUnsynced("wal-")).isTrue();
     }
   }
@@ -107,7 +107,7 @@ class CommitQueueTest {
   void aBatchIsTakenHoweverLargeWhereNothingElseWaits() throws Exception {
     try (Store store = Store.open(new SimDisk(1, 256 << 20), StoreOptions.small())) {
       Index index = store.index("a");
-      byte[] largest = new byte[16 << 20]; // as much as may wait, without its key
+      byte[] largest = new byte[16 << 20]; // the value alone fills the queue
       store.commitAndWait(new WriteBatch().put(index, key(1), largest), Durability.SYNC);
       var batch = new WriteBatch().put(index, key(2), largest).put(index, key(3), largest);
       store.commit(batch, Durability.OS).toCompletableFuture().get(30, TimeUnit.SECONDS);
@@ -116,7 +116,7 @@ class CommitQueueTest {
     }
   }
 
-  /** Puts values of 5,000 bytes, counted by their keys, until the disk is full. */
+  /** Puts 5,000-byte values under consecutive keys until the disk is full. */
   private static void fill(Store store, Index index, AtomicInteger stored, Random random)
       throws InterruptedException {
     try {
@@ -131,7 +131,7 @@ class CommitQueueTest {
     }
   }
 
-  /** Its callers write, so that the log thread sleeps: it has to be woken to make room. */
+  /** Inline commits leave the log thread asleep, so they must wake it to reclaim space. */
   @Test
   void deletesMakeRoomThoughTheirCallersWriteTheLog() throws Exception {
     makeRoom(Durability.OS);
@@ -161,10 +161,7 @@ class CommitQueueTest {
     }
   }
 
-  /**
-   * Until the log thread has done what it could, and sleeps: what it writes out may make room once
-   * more.
-   */
+  /** Refills the disk until the memtables are empty, because each flush may free space again. */
   private static void fillUp(Store store, Index index, AtomicInteger stored) {
     var random = new Random(1);
     Eventually.holds(
@@ -222,7 +219,7 @@ class CommitQueueTest {
         assertThat(after.get(after.index("a"), key(2), -1)).isPresent();
       }
     } catch (java.io.UncheckedIOException e) {
-      assertThat(disk.isDead()).isTrue(); // the close of a store whose power is gone
+      assertThat(disk.isDead()).isTrue(); // close fails after the power loss
     }
   }
 
@@ -255,7 +252,7 @@ class CommitQueueTest {
         }
       }
     } catch (java.io.UncheckedIOException e) {
-      assertThat(disk.isDead()).isTrue(); // the close of a store whose power is gone
+      assertThat(disk.isDead()).isTrue(); // close fails after the power loss
     }
   }
 
@@ -315,7 +312,7 @@ class CommitQueueTest {
     SecondThread second = SecondThread.thread();
     var done = new AtomicLong();
     second.offer(done::incrementAndGet);
-    second.finish(); // nobody was there to take it
+    second.finish(); // the helper thread has not started
     assertThat(done).hasValue(1);
 
     second.start();
@@ -351,7 +348,7 @@ class CommitQueueTest {
       last = rate;
     }
     assertThat(last).isBetween(1L << 20, 2L << 20);
-    // A memtable that is frozen, and then flushed, changes nothing.
+    // Freezing or flushing a memtable does not change the rate.
     assertThat(WriteRate.bytesPerSecond(9, 0, 1, 0))
         .isEqualTo(WriteRate.bytesPerSecond(9, 1, 0, 0));
     assertThat(WriteRate.bytesPerSecond(9, 1, 0, 0))

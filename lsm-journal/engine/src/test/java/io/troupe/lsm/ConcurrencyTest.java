@@ -93,7 +93,7 @@ class ConcurrencyTest {
             done.whenComplete(
                 (sequence, e) -> {
                   if (e == null) {
-                    order.add(sequence); // on the log thread, always the same
+                    order.add(sequence); // always on the log thread
                   }
                 }));
       }

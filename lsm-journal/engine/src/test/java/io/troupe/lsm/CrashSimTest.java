@@ -18,13 +18,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Thousands of short lives of a store, each with a random workload that the power, or a failure of
- * the disk, ends at a random write, sync or change of a directory, most of them twice. Batches
- * (some on conditions, some refused), flushes, compactions and checkpoints; afterwards every
- * acknowledged batch is there, each other one whole or absent, and every directory that opens holds
- * one moment. {@link CrashTest} takes every point of few workloads, this one point of each of many.
+ * Runs thousands of short random workloads of batches (some conditional or rejected), flushes,
+ * compactions and checkpoints. Power loss or a disk error interrupts each at a random disk
+ * operation, usually twice. Every acknowledged batch must survive, every other batch must be
+ * atomic, and every directory that opens must be consistent. {@link CrashTest} instead covers every
+ * crash point of a few workloads.
  *
- * <p>{@code -Dseeds=} sets how many, {@code -Dseed=} replays the one that a failure names.
+ * <p>{@code -Dseeds=} sets the number of seeds; {@code -Dseed=} replays one.
  */
 class CrashSimTest {
 
@@ -32,10 +32,10 @@ class CrashSimTest {
   private static final int STEPS = 40;
   private static final int SEEDS = 10_000;
 
-  /** A copy of the store that was told to be done, or may not be. */
+  /** A checkpoint, and whether it was reported as complete. */
   private record Copy(SimDisk disk, long sequence, boolean done) {}
 
-  /** Each life ends with the store saying that the disk failed. */
+  /** Silenced, because every run ends with a logged disk failure. */
   private static final Logger LOG = Loggers.of(Store.class);
 
   @BeforeAll
@@ -57,7 +57,7 @@ class CrashSimTest {
     return done.isDone() && !done.isCompletedExceptionally();
   }
 
-  /** One seed. */
+  /** The simulation of one seed. */
   private static final class Life {
     private final Random random;
     private final Model model = new Model();
@@ -67,7 +67,7 @@ class CrashSimTest {
 
     Life(long seed) {
       this.random = new Random(seed * 0x9e3779b97f4a7c15L);
-      // Every other life keeps segments for those who follow the log.
+      // Every other seed retains segments for log tails.
       this.options = EngineRun.TINY.withWalRetainBytes(seed % 2 * (128 << 10));
     }
 
@@ -80,7 +80,7 @@ class CrashSimTest {
         check(copy);
       }
       copies.clear();
-      // Whose disk failed is started anew by itself, and finds all that the page cache has.
+      // After a disk error only the process restarts, so the page cache survives.
       SimDisk second = fails ? disk.afterKill() : disk.afterPowerLoss();
       if (random.nextInt(3) > 0) {
         second.losePowerAt(random.nextInt(3 * STEPS));
@@ -94,7 +94,7 @@ class CrashSimTest {
       }
     }
 
-    /** Opens the store, checks it, works on it until the power fails or the work is done. */
+    /** Opens and verifies the store, then runs the workload until it ends or the disk fails. */
     private void live(SimDisk disk) throws IOException {
       try (Engine engine = EngineRun.open(disk, options)) {
         take(engine);
@@ -112,7 +112,7 @@ class CrashSimTest {
       }
     }
 
-    /** What is there is a prefix of the batches, with all that was acknowledged. */
+    /** Asserts that the store holds a prefix of the batches that includes all acknowledged ones. */
     private void take(Engine engine) {
       int found = Model.count(engine);
       assertThat(found).as("batches found").isBetween(synced, model.size());
@@ -151,7 +151,7 @@ class CrashSimTest {
         group.add(conditional(engine, model.next(random, engine, KEYS, maxValue), 0));
         refused.add(false);
       }
-      // A group of many records takes another way into the memtable.
+      // Large groups use a different insertion path.
       int batches = 1 + random.nextInt(random.nextInt(8) == 0 ? 24 : 3);
       for (int left = batches; left > 0; left--) {
         boolean refuse = random.nextInt(8) == 0;
@@ -172,14 +172,14 @@ class CrashSimTest {
             .as("batch %s of a group was refused", i)
             .isEqualTo(refused.get(i));
       }
-      // Whoever was told counts, though the power failed before all were.
+      // One acknowledgement counts for the group, even if power failed before the others.
       boolean told = done.stream().anyMatch(CrashSimTest::isAcknowledged);
       if (told && durability == Durability.SYNC) {
         synced = model.size();
       }
     }
 
-    /** Expects a key as it is, or as it is not. */
+    /** Adds a precondition that holds only if {@code wrong} is 0. */
     private WriteBatch conditional(Engine engine, WriteBatch batch, long wrong) {
       Index index = engine.index(Model.NAMES.get(random.nextInt(Model.NAMES.size())));
       byte[] key = Model.key(random.nextInt(KEYS));

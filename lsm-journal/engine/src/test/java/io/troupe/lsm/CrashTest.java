@@ -17,9 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The power fails at every single write, sync and change of the directory of a workload that meets
- * every kind of file. Afterwards the store holds a prefix of the batches, each whole, with all that
- * was acknowledged as synced. {@code -Dseed=} replays one seed, {@code -Dseeds=} takes that many.
+ * Injects power loss at every write, sync and directory change of a workload that uses every kind
+ * of file. The store must recover a prefix of whole batches that includes all those acknowledged as
+ * synced. {@code -Dseed=} replays one seed; {@code -Dseeds=} sets their number.
  */
 class CrashTest {
 
@@ -32,7 +32,7 @@ class CrashTest {
               .toList()
           : List.of(Long.getLong("seed"));
 
-  /** What a workload knows when it ended. */
+  /** The state of a workload when it ended. */
   private record Outcome(SimDisk disk, Model model, int synced, int written) {}
 
   @Test
@@ -42,7 +42,7 @@ class CrashTest {
     }
   }
 
-  /** Each of these is a sync taken out of the engine. */
+  /** Mutation test: each mode disables one kind of sync. */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "HONEST")
   void noticesSyncsThatAreLeftOut(SimDisk.Sync sync) {
@@ -70,8 +70,8 @@ class CrashTest {
   }
 
   /**
-   * The next process reads what the system still has, and deletes what nobody needs by that; then
-   * the power fails, and what had not been synced is not there any more.
+   * A restarted process reads unsynced state from the page cache and deletes the files that it
+   * makes obsolete. Power loss then discards the unsynced state.
    */
   @Test
   void aStartDeletesNothingOnTheWordOfWhatIsNotDurable() throws IOException {
@@ -110,7 +110,7 @@ class CrashTest {
     void of(long operation) throws IOException;
   }
 
-  /** Each {@code step}th operation, on all processors. */
+  /** Runs a check for every {@code step}th operation, in parallel. */
   private static void each(long operations, int step, Point point) throws IOException {
     try {
       LongStream.range(0, Math.ceilDiv(operations, (long) step))
@@ -142,7 +142,7 @@ class CrashTest {
           .isBetween(atLeast, outcome.model().size());
       Model.check(engine, outcome.model().after(found), -1, random, KEYS);
 
-      // The power fails again, while the store goes on with what it found.
+      // Lose power again while the recovered store is in use.
       outcome.model().cut(found);
       disk.losePowerAt(disk.operations() + random.nextInt(60));
       int synced = found;
@@ -191,7 +191,7 @@ class CrashTest {
             for (int left = 1 + random.nextInt(3); left > 0; left--) {
               group.add(model.next(random, engine, KEYS, step % 20 == 0 ? 40_000 : 300));
             }
-            // In turns synced often and seldom: the log has other segments then.
+            // Alternate frequent and rare syncs, which make the log use different kinds of segment.
             boolean often = (step / 30 + seed) % 2 == 0;
             Durability durability =
                 random.nextInt(often ? 3 : 16) < (often ? 2 : 1) ? Durability.SYNC : Durability.OS;

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A cursor that could not read something does not go on as if it had. */
+/** Checks that a cursor never skips past a read error. */
 class CursorFailureTest {
 
   private static final int KEYS = 400;
@@ -45,7 +45,7 @@ class CursorFailureTest {
     }
   }
 
-  /** One table of many blocks. */
+  /** Creates a store with one table of many blocks. */
   private static SimDisk store() throws IOException {
     var disk = new SimDisk(1, 1L << 30);
     try (Engine engine = EngineRun.open(disk, StoreOptions.small())) {

@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A table that ends at any byte: what it does not have any more is told as lost. */
+/** Truncates a table at every byte and checks that repair reports each missing key as lost. */
 class CutTableTest {
 
   private static final int KEYS = TestLength.of(20, 40);
@@ -42,7 +42,6 @@ class CutTableTest {
     assertThat(kept(false)).isZero();
   }
 
-  /** Returns how many keys are left of the table on average. */
   private static int kept(boolean manifest) throws IOException {
     SimDisk whole = store(manifest);
     int size = whole.bytes(TableFormat.fileName(NUMBER)).length;

@@ -14,8 +14,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * The engine beside a sorted map: whatever is read, by key and by cursor, now and in snapshots, in
- * the store and in each kind of copy of it, is what the map holds. {@code -Dseeds=} runs more.
+ * Compares the engine with a sorted map: point reads and scans, of the latest state and of
+ * snapshots, in the store and in each kind of copy. {@code -Dseeds=} runs more seeds.
  */
 class EngineModelTest {
 
@@ -35,7 +35,7 @@ class EngineModelTest {
     private final Random random;
     private final Model model = new Model();
     private final List<Pinned> pins = new ArrayList<>();
-    private final List<CompactionJob> jobs = new ArrayList<>(); // chosen, to be done in any order
+    private final List<CompactionJob> jobs = new ArrayList<>(); // picked; finished in random order
     private final StoreOptions options;
     private SimDisk disk;
     private Engine engine;
@@ -125,7 +125,7 @@ class EngineModelTest {
       engine = EngineRun.open(disk, options);
     }
 
-    /** Goes on with a checkpoint that was restored. */
+    /** Continues with a restored checkpoint. */
     private void restore() throws IOException {
       engine.rotate();
       EngineRun.settle(engine);
@@ -136,7 +136,7 @@ class EngineModelTest {
       reopen(restored);
     }
 
-    /** Makes a store of the newest state, or of an older snapshot. */
+    /** Exports and verifies the latest state or an older snapshot. */
     private void materialise() throws IOException {
       Pinned pinned =
           pins.isEmpty() ? new Pinned(engine.snapshot(), now()) : pins.remove(pins.size() - 1);

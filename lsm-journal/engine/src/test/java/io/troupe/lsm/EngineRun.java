@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 /** Drives an engine on one thread. */
 final class EngineRun {
 
-  /** Small enough that a few hundred batches meet every kind of file. */
+  /** Small enough that a few hundred batches produce every kind of file. */
   static final StoreOptions TINY =
       new StoreOptions(64 << 10, 3 << 10, 1 << 20, 8 << 10, 3, 1 << 10, 0, 0, 3);
 
@@ -43,7 +43,7 @@ final class EngineRun {
     return group.stream().map(Commit::done).toList();
   }
 
-  /** Does all the background work that there is. */
+  /** Flushes and compacts until no work remains. */
   static void settle(Engine engine) throws IOException {
     while (engine.flush() == Engine.Step.MORE || engine.compact() == Engine.Step.MORE) {
       engine.prepare();

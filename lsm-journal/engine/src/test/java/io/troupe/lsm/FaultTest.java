@@ -55,8 +55,8 @@ class FaultTest {
   }
 
   /**
-   * A sync that failed is told once. The process that is started anew reads from the page cache
-   * what the disk does not have, and builds upon it.
+   * An fsync error is reported only once. The restarted process reads data from the page cache that
+   * never reached the disk, and commits on top of it.
    */
   @Test
   void losesNothingThatIsBuiltUponWhatAFailedSyncLeftInThePageCache() throws IOException {
@@ -242,7 +242,7 @@ class FaultTest {
         keys.add(cursor.key());
       }
       assertThat(keys).hasSize(20);
-      for (byte[] key : keys) { // asks the filter, which scans do not
+      for (byte[] key : keys) { // point reads use the Bloom filter; scans do not
         assertThat(engine.get(engine.index("a"), key, -1)).isPresent();
       }
     }

@@ -13,7 +13,7 @@ class FlusherTest {
   /** Larger than a segment of the log, so that the next batch begins another one. */
   private static final int LARGE = EngineRun.TINY.walSegmentBytes() + 1;
 
-  /** The log thread freezes the next memtable between the flusher's look and its write. */
+  /** The log thread freezes the next memtable after the flusher has read the view. */
   @Test
   void theLogOfAMemtableThatIsFrozenMeanwhileStays() throws IOException {
     var disk = new SimDisk(1, 1L << 30);

@@ -13,16 +13,15 @@ import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
 /**
- * Copies of a store that meet a full disk, wherever in them that is: whoever asked is told, nothing
- * is left that could be taken for whole or takes room, and the same directory can be copied to once
- * there is room.
+ * Exhausts the disk at each stage of copying a store. The caller must get an error, the remains
+ * must neither open nor use space, and a retry must succeed once space is available.
  */
 class FullDiskTest {
 
   private static final int BATCHES = 40;
   private static final int VALUE_BYTES = 700;
 
-  /** Less than any part of a copy has, so that each of them is met. */
+  /** Smaller than any part of a copy, so that each part hits a full disk. */
   private static final int STEP_BYTES = 1500;
 
   private static final long ROOM = 1L << 30;
@@ -81,7 +80,7 @@ class FullDiskTest {
     }
   }
 
-  /** On the disk of the store itself, which must get its room back. */
+  /** The copy shares the store's disk and must free its space on failure. */
   @Test
   void theStoreGoesOnWhenACopyOfItFilledItsDisk() throws IOException {
     var options = new StoreOptions(64 << 10, 3 << 10, 1 << 20, 8 << 10, 3, 1 << 10, 8 << 10, 0, 3);
@@ -114,7 +113,6 @@ class FullDiskTest {
     }
   }
 
-  /** What a failure has to be like. */
   private interface Told {
     void check(Exception failure);
   }
@@ -138,7 +136,7 @@ class FullDiskTest {
         }
         continue;
       }
-      target.resize(ROOM); // an open store needs some of its own
+      target.resize(ROOM); // opening a store needs additional space
       assertWhole(target);
       return tooSmall;
     }
@@ -189,7 +187,7 @@ class FullDiskTest {
   }
 
   private static byte[] value(int number) {
-    byte[] value = new byte[VALUE_BYTES]; // that does not become small
+    byte[] value = new byte[VALUE_BYTES]; // incompressible
     new Random(number).nextBytes(value);
     return value;
   }

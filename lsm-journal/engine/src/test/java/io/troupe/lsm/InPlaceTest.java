@@ -16,7 +16,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
-/** What is read without copies, in memtables and in tables of every compression. */
+/** Tests zero-copy reads from memtables, and from tables with each compression. */
 class InPlaceTest {
 
   @Property(tries = 60)
@@ -131,7 +131,10 @@ class InPlaceTest {
     return memory.toArray(ValueLayout.JAVA_BYTE);
   }
 
-  /** Many share their first bytes, some are prefixes of others, some start with 0xff. */
+  /**
+   * Returns a random key. Many share a prefix, some are prefixes of others, and some start with
+   * 0xff.
+   */
   private static byte[] key(Random random) {
     byte[] key = new byte[1 + random.nextInt(14)];
     Arrays.fill(key, (byte) 0x77);

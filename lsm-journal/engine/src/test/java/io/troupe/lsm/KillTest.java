@@ -20,20 +20,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A process whose threads write as fast as they can is ended with SIGKILL, several times over the
- * same store; {@code -Dkills=} says how often, {@code -Dseed=} when.
+ * Repeatedly sends SIGKILL to a process that writes to one store at full speed. {@code -Dkills=}
+ * sets the number of kills and {@code -Dseed=} their timing.
  *
- * <p>Each thread has keys of its own, numbered: a commit puts its number into two indices, on
- * condition that the place is empty, and moves the thread's head on condition that nobody else did.
- * Now and then it deletes the range of all its numbers but the last few, which moves its floor. One
- * more thread follows the log: what it was given as durable is there afterwards.
+ * <p>Each thread writes its own numbered keys. A commit puts the next number into two indices and
+ * advances the thread's head, provided that the key is absent and the head unchanged. Periodically
+ * the thread range-deletes all but its latest numbers and advances its floor. Another thread tails
+ * the log; every batch that it received as durable must survive.
  */
 class KillTest {
 
   private static final int KILLS = Integer.getInteger("kills", 3);
   private static final int THREADS = 4;
   private static final int KEPT = 500;
-  private static final int FOLLOWER = THREADS; // in place of the number of a thread
+  private static final int FOLLOWER = THREADS; // the tailing thread's id in the output
   private static final int FOLLOWED = 500;
   private static final StoreOptions OPTIONS =
       StoreOptions.small().withWalRetainBytes(2L * StoreOptions.small().walSegmentBytes());
@@ -61,7 +61,9 @@ class KillTest {
     System.out.printf("seed %d: %d kills, %d acknowledged lines%n", seed, KILLS, commits);
   }
 
-  /** Reads what the process acknowledges, kills it after so many lines, and reads the rest. */
+  /**
+   * Reads the process's acknowledgements, kills it after {@code after} lines, and reads the rest.
+   */
   private static int kill(Process writer, int after, long[] acknowledged) throws Exception {
     int lines = 0;
     try (var output =
@@ -69,7 +71,7 @@ class KillTest {
             new InputStreamReader(writer.getInputStream(), StandardCharsets.UTF_8))) {
       for (String line = output.readLine(); line != null; line = output.readLine()) {
         String[] words = line.split(" ", -1);
-        if (words.length == 3 && words[2].equals(".")) { // the last line may have been cut
+        if (words.length == 3 && words[2].equals(".")) { // the last line may be truncated
           int thread = Integer.parseInt(words[0]);
           acknowledged[thread] = Math.max(acknowledged[thread], Long.parseLong(words[1]));
         }
@@ -148,7 +150,7 @@ class KillTest {
         .start();
   }
 
-  /** Commits with several threads, and prints which of them has which number acknowledged. */
+  /** Commits from several threads, and prints each thread's acknowledged numbers. */
   public static final class Writer {
 
     private static final int WINDOW = 10;
@@ -166,7 +168,7 @@ class KillTest {
     }
 
     public static void main(String[] args) throws Exception {
-      // Not closed: the process does not get to it.
+      // Never closed: the process is killed.
       @SuppressWarnings("resource")
       Store store = Store.open(Path.of(args[0]), OPTIONS);
       var writer = new Writer(store);

@@ -57,7 +57,7 @@ class LockTest {
     return other.exitValue();
   }
 
-  /** Opens a store and says how that went by its exit status. */
+  /** Opens a store and reports the outcome as its exit status. */
   public static final class Opener {
 
     private Opener() {}

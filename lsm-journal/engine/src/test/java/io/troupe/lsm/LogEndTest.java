@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What is left of a log after a copy that broke off is never taken for all that there was. */
+/** Checks that a truncated log, as left by an interrupted copy, is never accepted as complete. */
 class LogEndTest {
 
   private static final int BATCHES = 1_000;
@@ -78,7 +78,7 @@ class LogEndTest {
         .isInstanceOf(CorruptionException.class);
   }
 
-  /** Of a store that was not closed: its segments say how long they are. */
+  /** Detected even without a clean close, because preallocated segments record their length. */
   @Test
   void aFilledSegmentThatWasCutIsNoTornTail() throws IOException {
     var disk = new SimDisk(1, 1L << 30);

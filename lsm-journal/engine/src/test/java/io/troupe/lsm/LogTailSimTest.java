@@ -21,8 +21,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tails of all kinds beside random work on a store whose power fails: each gets every batch once
- * and in order, and a durable one nothing that is lost later.
+ * Tails the log during random workloads with power loss. Every tail must receive each batch once
+ * and in order, and a durable tail must never receive a batch that is later lost.
  */
 class LogTailSimTest {
 
@@ -35,7 +35,7 @@ class LogTailSimTest {
   private int compacted;
   private int losses;
 
-  /** Most lives end with the store saying that the disk failed. */
+  /** Silenced, because most runs end with a logged disk failure. */
   private static final Logger LOG = Loggers.of(Store.class);
 
   @BeforeAll
@@ -105,7 +105,7 @@ class LogTailSimTest {
           case 2 -> engine.rotate();
           case 3 -> engine.prepare();
           case 4, 5, 6 -> {
-            int one = random.nextInt(3); // the last one waits until the end
+            int one = random.nextInt(3); // the last tail is polled only at the end
             poll(engine, tails, durable, one, random.nextInt(30));
           }
           default -> write(engine, disk);
@@ -132,7 +132,7 @@ class LogTailSimTest {
           polled = tails.get(i).poll();
         } catch (StoreException e) {
           if (e.kind() == StoreException.Kind.FAILED) {
-            throw e; // the power is gone
+            throw e; // simulated power loss
           }
           assertThat(e.kind()).isEqualTo(StoreException.Kind.COMPACTED);
           assertThat(e).hasMessageContaining("batch " + next + " ");
@@ -160,14 +160,14 @@ class LogTailSimTest {
       }
       List<CompletableFuture<Long>> acknowledged =
           EngineRun.write(engine, group, random.nextInt(3) == 0 ? Durability.SYNC : Durability.OS);
-      disk.list(); // unless the power is gone
+      disk.list(); // throws after a power loss
       acknowledged.forEach(done -> assertThat(done).isCompleted());
     }
 
     private WriteBatch batch(Engine engine) {
       var batch = new WriteBatch();
       List<String> operations = new ArrayList<>();
-      // Each number once: a batch logs one operation for all that it adds to a counter.
+      // Use distinct keys, because a batch coalesces increments of the same counter.
       int number = -1;
       for (int left = 1 + random.nextInt(3); left > 0; left--) {
         number += 1 + random.nextInt(7);
@@ -176,7 +176,8 @@ class LogTailSimTest {
         byte[] value = new byte[random.nextInt(1_500)];
         random.nextBytes(value);
         Index index = engine.index(random.nextBoolean() ? "a" : "b");
-        // Of its own: what a batch puts into a range that it deletes later is not logged as a put.
+        // Use a separate index, because a range delete rewrites the batch's earlier puts in its
+        // range.
         Index ranges = engine.index("r");
         Index counters = engine.index("c");
         switch (random.nextInt(5)) {

@@ -59,7 +59,7 @@ class LogTailTest {
     }
   }
 
-  /** As one does whose executor was shut down first. */
+  /** Models a callback whose executor was shut down before the tail was closed. */
   @Test
   void aFollowerThatFailsIsNoFailureOfTheStore() throws Exception {
     var told = new AtomicInteger();
@@ -83,7 +83,7 @@ class LogTailTest {
     }
   }
 
-  /** Each closing leaves a frame without batches. */
+  /** Each close writes an empty frame. */
   @Test
   void readsOnBehindTheSealOfAClosedStore() throws IOException {
     var disk = new SimDisk(1, 64 << 20);
@@ -129,7 +129,7 @@ class LogTailTest {
     }
   }
 
-  /** Each commit comes just when the follower finds that there is nothing. */
+  /** Each commit races with a poll that finds nothing. */
   @Test
   void isToldOfEveryBatchThatComesWhileItLooks() throws Exception {
     int batches = 5_000;
@@ -186,12 +186,12 @@ class LogTailTest {
 
         assertThat(tail.poll().orElseThrow().operations()).isEmpty();
         tails.signal();
-        assertThat(told).hasValue(0); // it found all that there is, and does not wait
+        assertThat(told).hasValue(0); // the poll succeeded, so the tail is not waiting
       }
     }
   }
 
-  /** Told once for each time that it found nothing, by whatever makes a batch readable. */
+  /** Each empty poll leads to one notification, whichever event makes a batch readable. */
   @Test
   void isToldWhenWhatWasWrittenBecomesDurable() throws IOException {
     var disk = new SimDisk(1, 64 << 20);
@@ -202,7 +202,7 @@ class LogTailTest {
       Index index = engine.index("a");
       assertThat(tail.poll()).isEmpty();
       for (int i = 1; i <= 2; i++) {
-        // What is not durable may wake it up, and then it finds nothing.
+        // An unsynced batch may cause a spurious wake-up.
         EngineRun.write(
             engine, List.of(new WriteBatch().put(index, KEY, KEY)), Durability.INTERVAL);
         assertThat(tail.poll()).isEmpty();
@@ -223,7 +223,7 @@ class LogTailTest {
     }
   }
 
-  /** Frames that are longer than what is read at a time, and than a segment. */
+  /** Includes frames larger than the read buffer and larger than a segment. */
   @Test
   void readsLongFrames() throws IOException {
     var disk = new SimDisk(1, 64 << 20);

@@ -20,13 +20,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a repair gave up stays known until somebody has drawn the consequences. */
+/** Checks that the data losses of a repair are reported until they are resolved. */
 class LossesTest {
 
   @TempDir Path place;
   private Path directory;
 
-  /** A store that had a table of each of two indices; that of "osd.file" is gone, and repaired. */
+  /**
+   * Creates two indices with one table each, deletes the table of "osd.file", and repairs the
+   * store.
+   */
   @BeforeEach
   void loseTheTableOfAnIndex() throws IOException {
     directory = place.resolve("store");
@@ -90,7 +93,7 @@ class LossesTest {
     }
   }
 
-  /** Without a manifest nobody knows what was there, so each owner has to look after its own. */
+  /** Without a manifest the lost data is unknown, so the loss must be resolved for each prefix. */
   @Test
   void thatNameNoIndexConcernEachOwner() throws IOException {
     delete("manifest-");
@@ -128,7 +131,10 @@ class LossesTest {
     }
   }
 
-  /** Whenever the power fails in the repair: the next one finds it broken still, or it is told. */
+  /**
+   * After power loss at any point of the repair, either the file is still corrupt or a loss is
+   * recorded.
+   */
   @Test
   void areNotForgottenWhenTheirBrokenListIsReplaced() throws IOException {
     var disk = new SimDisk(1, 1L << 30);

@@ -10,12 +10,12 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** What a store should hold: a sorted map for each index, and the batches that made it. */
+/** The expected contents of a store: a sorted map per index, and the history of batches. */
 final class Model {
 
   static final List<String> NAMES = List.of("a", "b", "c");
 
-  /** The index whose one key tells how many batches were applied. */
+  /** The index whose single key holds the number of applied batches. */
   private static final String COUNT = "count";
 
   private static final byte[] COUNT_KEY = {1};
@@ -23,13 +23,12 @@ final class Model {
   private static final List<byte[]> DIGITS =
       List.of(new byte[] {0}, new byte[] {'a'}, new byte[] {-1, 'b', 'c', 'd', 'e', 'f', 'g'});
 
-  /** What a batch does, in the order in which it does it. */
   private enum What {
     PUT,
     DELETE,
-    /** The value is the first key behind the range. */
+    /** The value is the exclusive end key. */
     DELETE_RANGE,
-    /** The value is what is added. */
+    /** The value is the increment. */
     ADD
   }
 
@@ -59,12 +58,12 @@ final class Model {
     return batches.size();
   }
 
-  /** Forgets what did not survive. */
+  /** Keeps only the first {@code count} batches. */
   void cut(int count) {
     batches.subList(count, batches.size()).clear();
   }
 
-  /** A random batch, remembered. */
+  /** Generates and records a random batch. */
   WriteBatch next(Random random, Engine engine, int keys, int maxValue) {
     List<Change> changes = new ArrayList<>();
     var batch = new WriteBatch();
@@ -119,7 +118,7 @@ final class Model {
         .array();
   }
 
-  /** How many batches the store says it has. */
+  /** Returns the batch count stored in the engine. */
   static int count(Engine engine) {
     return engine
         .get(engine.index(COUNT), COUNT_KEY, -1)
@@ -128,8 +127,8 @@ final class Model {
   }
 
   /**
-   * Keys of 1 to some 30 bytes. The start of each is a key, too: the number is written in three
-   * digits, from the first byte on, so that a smaller number is what comes before its last digit.
+   * Returns a key of 1 to about 30 bytes. The number is written in bijective base 3, so dropping a
+   * key's last digit yields the key of a smaller number.
    */
   static byte[] key(int number) {
     byte[] key = new byte[0];
@@ -142,7 +141,9 @@ final class Model {
     return key;
   }
 
-  /** Compares everything that can be read, at a pinned sequence number or (-1) now. */
+  /**
+   * Compares scans and point reads with the maps, at a pinned sequence number or the latest (-1).
+   */
   static void check(
       Engine engine,
       List<NavigableMap<byte[], byte[]>> maps,
@@ -165,7 +166,7 @@ final class Model {
       for (int n = 0; n < keys; n += 1 + random.nextInt(3)) {
         byte[] found = engine.get(index, key(n), pinned).orElse(null);
         if (!Arrays.equals(
-            found, map.get(key(n)))) { // an assertion for each takes most of the time
+            found, map.get(key(n)))) { // asserting every key would dominate the run time
           assertThat(found).as("key %s", n).isEqualTo(map.get(key(n)));
         }
       }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Deletes of ranges and counters where a model would not show what they cost, or what they refuse.
+ * Tests the cost and error cases of range deletes and counters, which the model test cannot show.
  */
 class RangeDeleteTest {
 
@@ -137,7 +137,7 @@ class RangeDeleteTest {
     assertThat(keys(false)).isEmpty();
   }
 
-  /** As of cursors: what comes behind the longest key is a key and a zero, too. */
+  /** As with cursors, a bound may be a maximum-length key plus a zero byte. */
   @Test
   void takesBoundsThatAreLongerThanAKey() throws IOException {
     byte[] last = new byte[WriteBatch.MAX_KEY_BYTES];
@@ -186,7 +186,7 @@ class RangeDeleteTest {
             failed -> assertThat(failed.kind()).isEqualTo(StoreException.Kind.NO_COUNTER));
   }
 
-  /** 2,000 keys, in tables of 1 KiB, with values that cannot be compressed. */
+  /** Writes 2,000 keys with incompressible values into 1 KiB tables. */
   private void fill() throws IOException {
     var random = new java.util.Random(7);
     for (int i = 0; i < 2_000; i++) {

@@ -24,14 +24,14 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Which tables make up the store when no manifest says so any more: those that had been replaced,
- * or were never finished, must not count, and what two of them share counts once.
+ * Tests repair without a manifest. Superseded and unfinished tables must be ignored, and an entry
+ * that is in two tables must count once.
  */
 class RebuildTest {
 
   private static final Map<Integer, String> NAMES = Map.of(0, "a");
 
-  /** An entry of a table of the one index. */
+  /** A table entry in the test's only index. */
   private record Put(String key, long sequence, byte kind, byte[] value) {
     static Put of(String key, long sequence, String value) {
       return new Put(key, sequence, Kind.PUT, bytes(value));
@@ -60,7 +60,7 @@ class RebuildTest {
     assertThat(read("k")).isEqualTo("two");
   }
 
-  /** Of one that stopped while it wrote, so that what has lower numbers is not there yet. */
+  /** The table stems from an interrupted repair that had not yet written the earlier batches. */
   @Test
   void nothingOfTheLogIsTakenForWrittenBecauseAnUnfinishedTableHasLaterBatches()
       throws IOException {
@@ -107,7 +107,7 @@ class RebuildTest {
     assertThat(read("c")).isEqualTo("kept");
   }
 
-  /** The one with the lower number was merged into the other, which has its sums added up. */
+  /** Table 1 was compacted into table 2, which holds the sum of its deltas. */
   @Test
   void aTableThatWasMergedIsLeftOut() throws IOException {
     for (String smallest : List.of("a", "d")) {
@@ -124,7 +124,7 @@ class RebuildTest {
     }
   }
 
-  /** Neither has all that the other has: both count, and it is told that this is not certain. */
+  /** Neither table contains the other, so repair keeps both and reports the uncertainty. */
   @Test
   void whatTwoTablesShareCountsOnce() throws IOException {
     table(1, Put.sum("c", 1, 5), Put.of("m", 3, "one"));
@@ -138,7 +138,7 @@ class RebuildTest {
     assertThat(report.losses()).extracting(Loss::what).anyMatch(what -> what.contains("in part"));
   }
 
-  /** The next blow falls before the repair that was interrupted is run again. */
+  /** The second failure occurs before the interrupted repair is rerun. */
   @Test
   void nothingIsLostWhenTheManifestIsLostAgainAfterAnInterruptedRepair() throws IOException {
     table(3, Put.of("j", 1, "one"), Put.of("k", 2, "two"));

@@ -30,10 +30,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Stores of known content (several indices and levels, deletes of ranges, counters, versions that
- * snapshots kept) in which bits are flipped, and files cut and removed. After a repair they open
- * and verify; every record that no loss names is as it was, and no value appears that was never
- * written. {@code -Dseed=} replays one.
+ * Flips bits in, truncates and deletes files of stores with known contents (several indices and
+ * levels, range tombstones, counters, snapshot versions). After repair a store must open and
+ * verify, records outside the reported losses must be intact, and no value may appear that was
+ * never written. {@code -Dseed=} replays one seed.
  */
 class RepairSimTest {
 
@@ -66,9 +66,8 @@ class RepairSimTest {
   }
 
   /**
-   * The power fails at every write, sync and change of a directory of a repair: until another
-   * manifest is the current one every file is there as it was, so that the same is rescued, and
-   * told as lost, as if nothing had happened.
+   * Injects power loss at every disk operation of a repair. All original files stay unchanged until
+   * the new manifest is current, so a rerun recovers the same data and reports the same losses.
    */
   @Test
   void aRepairThatIsInterruptedIsRunAgain() throws IOException {
@@ -141,7 +140,7 @@ class RepairSimTest {
     try {
       planned = RepairRun.run(disk, true, store.names);
     } catch (IOException e) {
-      assertThat(e).hasMessageContaining("another format"); // the flipped bit was in its number
+      assertThat(e).hasMessageContaining("another format"); // the flip hit the format version
       return;
     }
     for (Map.Entry<String, byte[]> file : before.entrySet()) {
@@ -169,7 +168,7 @@ class RepairSimTest {
       }
     }
     assertThat(report.notes()).containsAll(planned.notes());
-    // Of a table that is gone together with the manifest nothing says that it was there, but that.
+    // A table lost together with the manifest leaves no trace; only the note warns of it.
     boolean any =
         done.stream().anyMatch(one -> one.matches("delete .*sst.*"))
             && report.notes().stream().anyMatch(note -> note.startsWith("no manifest"));
@@ -210,7 +209,7 @@ class RepairSimTest {
     return names.isEmpty() ? "" : names.get(random.nextInt(names.size()));
   }
 
-  /** Somewhere in what is not zero. */
+  /** Flips a bit before the file's trailing zeros. */
   private static int flip(SimDisk disk, Random random, String name) {
     byte[] bytes = disk.bytes(name);
     int end = bytes.length;
@@ -218,7 +217,7 @@ class RepairSimTest {
       end--;
     }
     int at = random.nextInt(end);
-    // The first page of a segment is a header and zeros; its format version is not tried.
+    // A segment's first page is a header plus zeros. Hit the header, but not the format version.
     int place = name.endsWith(".log") && at < 4096 ? 16 + at % 16 : at;
     disk.corrupt(name, place);
     return place;
@@ -233,7 +232,6 @@ class RepairSimTest {
     return size;
   }
 
-  /** What was looked at. */
   private static final class Checks {
     private int exact;
     private int named;
@@ -245,7 +243,7 @@ class RepairSimTest {
     }
   }
 
-  /** A store that was closed, and what it held at each moment. */
+  /** A closed store and its expected contents after each batch. */
   private static final class Written {
     private final SimDisk disk;
     private final Model model = new Model();
@@ -279,15 +277,15 @@ class RepairSimTest {
           names.put(engine.index(name).id(), name);
         }
       }
-      disk = written.afterPowerLoss(); // all that is looked at later has the same files
+      disk = written.afterPowerLoss(); // so that all later copies have the same files
       for (int n = 0; n <= model.size(); n++) {
         history.add(model.after(n));
       }
     }
 
     /**
-     * What tables that a merge replaced, and that are still there, make doubtful when no manifest
-     * says that they are not live: only those that share an entry with a table that is.
+     * Returns, as losses, the ranges of leftover compaction inputs that repair may mistake for live
+     * without a manifest. It recognizes only those that share an entry with an intact live table.
      */
     List<Loss> takenForLive(Map<String, byte[]> damaged) throws IOException {
       SimDisk whole = disk.afterPowerLoss();
@@ -408,7 +406,7 @@ class RepairSimTest {
       return false;
     }
 
-    /** Whether a batch of lost sequence numbers changed a key. */
+    /** Whether a batch in the loss's sequence range changed the key. */
     private boolean changed(Loss loss, int index, byte[] key) {
       if (loss.lastSequence() == 0) {
         return true;

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The power fails at any point of a start, which cleans up after an earlier loss of power. */
+/** Injects power loss at every point of the recovery from an earlier crash. */
 class RestartTest {
 
   private static final int BATCHES = 400;
@@ -17,9 +17,7 @@ class RestartTest {
   private static final StoreOptions ONE_MEMTABLE =
       new StoreOptions(64 << 10, 2 << 20, 1 << 20, 8 << 10, 3, 1 << 20, 0, 0, 3);
 
-  /**
-   * They are numbered in a row: if one went and the one behind it stayed, no start would follow.
-   */
+  /** Segment numbers are consecutive; a gap would prevent the store from opening. */
   @Test
   void segmentsThatNothingWasWrittenToGoFromTheLastOneOn() throws IOException {
     SimDisk disk = withTwoUnusedSegments();
@@ -46,7 +44,7 @@ class RestartTest {
     EngineRun.settle(engine);
     SimDisk second = disk.afterKill();
     long used = WalReplay.segments(second).getLast();
-    // One that is there to be used again is made ready at once, though nothing was written yet.
+    // A recycled segment is prepared immediately, even before any write.
     Engine idle = EngineRun.open(second, EngineRun.TINY);
     idle.prepare();
     SimDisk found = second.afterKill();

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Segments that are kept for those who follow the log, though all in them is in tables. */
+/** Tests the retention of already flushed log segments for log tails. */
 class RetainedLogTest {
 
   private static final int SEGMENT_BYTES = 64 << 10;
@@ -199,7 +199,7 @@ class RetainedLogTest {
         EngineRun.settle(engine);
       }
       assertThat(refused).isTrue();
-      // No less than without a bound, which FaultTest asks for.
+      // The store must hold as much as it does without retention.
       assertThat(stored * 1000).isGreaterThan(500_000);
       assertThat(WalReplay.segments(disk).getFirst()).isEqualTo(version(disk).walFrom());
       assertThat(disk.list()).noneMatch(name -> name.startsWith("spare-"));
@@ -235,7 +235,7 @@ class RetainedLogTest {
     checkReadable(engine, disk);
   }
 
-  /** From the first batch on that has a frame; and not from the one before. */
+  /** Asserts that a tail can start at the oldest logged batch, but no earlier. */
   private static void checkReadable(Engine engine, Disk disk) throws IOException {
     long first = engine.lastSequence() + 1;
     for (long segment : WalReplay.segments(disk).reversed()) {

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A process that has less native memory than a store would like, and in which somebody else has all
- * of it when the first commits come: they take longer, and none fails. Later readers find none to
- * read ahead with, and do without.
+ * Runs a store in a process with little native memory, all of it allocated elsewhere when the first
+ * commits arrive. Commits must wait rather than fail, and cursors must work without read-ahead
+ * buffers.
  */
 class ScarceMemoryTest {
 
@@ -53,7 +53,7 @@ class ScarceMemoryTest {
     }
   }
 
-  /** The process. */
+  /** The child process. */
   static final class Writer {
 
     private Writer() {}
@@ -103,7 +103,7 @@ class ScarceMemoryTest {
       }
     }
 
-    /** More cursors than there are buffers that were used before, each where nobody has read. */
+    /** Opens more cursors than there are pooled buffers, each at an uncached position. */
     private static void readWhileNothingIsLeft(Store store, Index index) {
       Eventually.holds(
           "no work in the background",
@@ -128,7 +128,7 @@ class ScarceMemoryTest {
       }
     }
 
-    /** Again when it was too much at a time: nothing else may keep it from being taken. */
+    /** Commits a batch, retrying only on OVERLOADED. */
     private static CompletableFuture<Long> commit(Store store, WriteBatch batch) {
       while (true) {
         CompletableFuture<Long> done = store.commit(batch, Durability.OS).toCompletableFuture();
@@ -147,7 +147,7 @@ class ScarceMemoryTest {
       }
     }
 
-    /** Longer than the JVM waits by itself. */
+    /** Holds all native memory for longer than the JVM retries an allocation. */
     private static void takeAllForAWhile() {
       List<ByteBuffer> taken = takeAll();
       Thread.ofPlatform()
@@ -167,7 +167,7 @@ class ScarceMemoryTest {
             taken.add(ByteBuffer.allocateDirect(bytes));
           }
         } catch (OutOfMemoryError e) {
-          // all that comes in such pieces is taken
+          // no more buffers of this size are available
         }
       }
       return taken;

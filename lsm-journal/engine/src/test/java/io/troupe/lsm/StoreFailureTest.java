@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A store that can only be opened again says so to whoever asked to be told. */
+/** Tests the notification of a fatal store failure. */
 class StoreFailureTest {
 
   @Test

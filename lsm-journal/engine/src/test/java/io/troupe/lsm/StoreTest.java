@@ -85,7 +85,7 @@ class StoreTest {
     Store store = Store.open(directory.resolve("store"), StoreOptions.small());
     Index a = store.index("a");
     commit(store, new WriteBatch().put(a, bytes("k"), bytes("1")).put(a, bytes("l"), bytes("2")));
-    long unused = store.checkpoint(directory.resolve("copy")); // so that they are in a table
+    long unused = store.checkpoint(directory.resolve("copy")); // forces a flush
     Cursor cursor = store.cursor(a, KeyRange.all());
     assertThat(cursor.next()).isTrue();
     MemorySegment value = cursor.valueSegment();

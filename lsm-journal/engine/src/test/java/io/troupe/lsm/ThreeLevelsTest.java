@@ -15,8 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A store so large that level 0 is merged into a level with another one below it, which has what
- * was deleted: small stores only ever merge into the last level.
+ * Tests compaction of level 0 into an intermediate level, with the deleted data further down. Small
+ * stores only ever compact into the last level.
  */
 class ThreeLevelsTest {
 
@@ -56,7 +56,7 @@ class ThreeLevelsTest {
     assertThat(mergesBetween()).as("merges into a level above the last one").isPositive();
   }
 
-  /** Tables on level 0 that overlap each other, all with deletes; one compaction at a time. */
+  /** Flushes overlapping tables with tombstones, and checks the store after each compaction. */
   private int mergesBetween() throws IOException {
     int between = 0;
     for (int table = 0; table < 5; table++) {
@@ -95,7 +95,7 @@ class ThreeLevelsTest {
   }
 
   private WriteBatch put(int number) {
-    byte[] value = new byte[40]; // that does not become small
+    byte[] value = new byte[40]; // incompressible
     random.nextBytes(value);
     return new WriteBatch().put(index, key(number), value);
   }

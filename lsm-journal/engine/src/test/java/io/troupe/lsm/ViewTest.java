@@ -51,7 +51,7 @@ class ViewTest {
     assertThat(view().retire()).isTrue();
   }
 
-  /** Who is in sees that it has not gone, and each goes once. */
+  /** No admitted reader sees a disposed view, and each view is disposed exactly once. */
   @Test
   void neverGoesWhileSomebodyIsIn() throws Exception {
     current = new Counted();
@@ -65,7 +65,7 @@ class ViewTest {
                 () -> {
                   while (ended.get() == 0) {
                     Counted counted = current;
-                    pause(); // whatever happens meanwhile
+                    pause(); // widens the race window
                     boolean in = counted.view.enter();
                     pause();
                     int gone = counted.gone.get();
@@ -97,7 +97,10 @@ class ViewTest {
     assertThat(all).allMatch(counted -> counted.gone.get() == 1);
   }
 
-  /** Counts before it looks, and is counted after nobody comes in: in any other order some pass. */
+  /**
+   * A reader must increment before checking the flag, and retirement must set the flag before
+   * summing. Any other order misses readers.
+   */
   @Test
   void whoComesInWhileItIsRetiredKeepsItOrIsSentAway() throws Exception {
     View[] views = views();
@@ -166,7 +169,7 @@ class ViewTest {
     assertThat(views.pollObsolete()).contains(7L);
   }
 
-  /** Does two things at the same time, again and again, one of them a little earlier or later. */
+  /** Runs two actions concurrently many times, with varying small offsets. */
   private static void atOnce(IntConsumer one, IntConsumer other) throws Exception {
     var arrived = new AtomicInteger();
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
@@ -200,7 +203,7 @@ class ViewTest {
     return views;
   }
 
-  /** About as long as the other thread takes for a view. */
+  /** Spins for about as long as the other thread needs to replace a view. */
   private static void pause() {
     for (int i = 0; i < 50; i++) {
       Thread.onSpinWait();

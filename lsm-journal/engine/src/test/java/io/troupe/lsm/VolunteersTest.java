@@ -36,7 +36,7 @@ class VolunteersTest {
       Index index = store.index("a");
       store.setVolunteers(this::take);
       boolean byItself = false;
-      // The log thread is asked where it has not gone to sleep yet.
+      // Retry, because the log thread writes the commit if it is still awake.
       for (int i = 0; !byItself && i < 1_000; i++) {
         var commit = store.commit(batch(index, i), Durability.SYNC).toCompletableFuture();
         boolean waits = !commit.isDone();
@@ -119,7 +119,7 @@ class VolunteersTest {
         assertThat(after.lastSequence()).isEqualTo(waiting.join());
       }
     } catch (java.io.UncheckedIOException e) {
-      assertThat(disk.isDead()).isTrue(); // the close of a store whose power is gone
+      assertThat(disk.isDead()).isTrue(); // close fails after the power loss
     }
   }
 
@@ -167,7 +167,7 @@ class VolunteersTest {
     assertThat(numbers.stream().mapToLong(n -> n).max()).hasValue(4L * perThread);
   }
 
-  /** Commits until the log thread sleeps, so that the calling thread is asked. */
+  /** Commits until the log thread is parked, so that the write is offered to the caller. */
   private CompletableFuture<Long> untilOffered(Store store, Index index) throws Exception {
     for (int i = 0; ; i++) {
       var commit = store.commit(batch(index, i), Durability.SYNC).toCompletableFuture();

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * A store without threads: what is committed waits until {@link #write} is called. So a simulation
- * decides what happens when, and when it is too late.
+ * A store without threads. Commits stay queued until {@link #write} is called, so a simulation
+ * controls when and whether they are written.
  */
 public final class SimStore implements GroupStore, AutoCloseable {
 
@@ -32,22 +32,22 @@ public final class SimStore implements GroupStore, AutoCloseable {
     return new SimStore(EngineRun.open(disk, EngineRun.TINY));
   }
 
-  /** Is shown each batch that is taken. */
+  /** Sets an observer of accepted batches. */
   public void watch(Consumer<WriteBatch> by) {
     watcher = by;
   }
 
-  /** Whether it says that the disk is nearly full. */
+  /** Simulates a nearly full disk. */
   public void full(boolean now) {
     full = now;
   }
 
-  /** Whether it says that its reserve is spent, too. */
+  /** Simulates an exhausted space reserve. */
   public void exhausted(boolean now) {
     exhausted = now;
   }
 
-  /** Whether it says that its queue is full. */
+  /** Simulates a full commit queue. */
   public void busy(boolean now) {
     busy = now;
   }
@@ -60,7 +60,7 @@ public final class SimStore implements GroupStore, AutoCloseable {
     return engine.failure();
   }
 
-  /** Writes and completes the oldest so many batches as one group. */
+  /** Writes and completes the oldest {@code count} batches as one group. */
   public void write(int count) {
     List<Commit> group = new ArrayList<>();
     while (group.size() < count && !queue.isEmpty()) {
@@ -79,7 +79,7 @@ public final class SimStore implements GroupStore, AutoCloseable {
     engine.write(group);
   }
 
-  /** Flushes and merges. */
+  /** Flushes and compacts until no work remains. */
   public void settle() {
     try {
       EngineRun.settle(engine);

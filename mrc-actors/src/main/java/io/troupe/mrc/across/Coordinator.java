@@ -18,20 +18,20 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * What one partition has to do with changes that concern others, too: it coordinates those that its
- * clients ask for, and tells whoever promised a share how they ended.
+ * Coordinates the cross-partition transactions that this partition's clients request, and reports
+ * their outcomes to the participants.
  */
 public final class Coordinator {
-  /** Each has some hundred bytes here, and records where it has shares. */
+  /** Each transaction takes a few hundred bytes here, and records at its participants. */
   private static final int MAX_UNDER_WAY = 10_000;
 
-  /** More are found when these have ended. */
+  /** Decisions resumed at a time. The rest follow when these have completed. */
   private static final int MAX_RESUMED = 1_000;
 
-  /** Before somebody who did not answer is told again; doubled each time. */
+  /** The delay before a commit message is resent; doubled each time. */
   private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
 
-  /** Who has promised asks by itself as often. */
+  /** A prepared participant polls for the outcome at the same interval. */
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
 
   private final LocalPartition local;
@@ -48,17 +48,16 @@ public final class Coordinator {
     this.planner = new Planner(local, peers, directories);
   }
 
-  /** Whether a client's change is being carried out together with other partitions. */
+  /** Whether a transaction is running for this client operation. */
   public boolean isUnderWay(OperationId operation) {
     return operations.containsKey(operation);
   }
 
   /**
-   * A later attempt of a change that is under way is answered with it. It must not be tried on its
-   * own meanwhile: it could be refused, and its client told so, before the earlier one is carried
-   * out.
+   * Attaches a retry to the running transaction of the same operation. Executed separately, the
+   * retry could report a failure to the client before the earlier attempt commits.
    *
-   * @return whether it is under way
+   * @return whether such a transaction is running
    */
   public boolean join(Attempt attempt, Consumer<Result<Outcome.Value>> answer) {
     Transaction earlier = operations.get(attempt.operation());
@@ -69,11 +68,11 @@ public final class Coordinator {
   }
 
   /**
-   * Carries a task out that concerns several partitions.
+   * Starts a transaction for a change that spans several partitions.
    *
-   * @param attempt where its client may ask for it again
-   * @param asked when it did, in milliseconds since 1970
-   * @param answer EAGAIN where it may be carried out or not, and is to be asked for again
+   * @param attempt present if the client may retry
+   * @param asked time of the request, in epoch milliseconds
+   * @param answer receives EAGAIN if the outcome is unknown and the client should retry
    */
   public void begin(
       Task task, Optional<Attempt> attempt, long asked, Consumer<Result<Outcome.Value>> answer) {
@@ -98,8 +97,8 @@ public final class Coordinator {
   }
 
   /**
-   * Goes on with what was decided and has not ended everywhere, and drops what takes too long; to
-   * be called each second or so.
+   * Resumes decided transactions that are incomplete, and aborts those that have timed out. Call
+   * about once a second.
    */
   public void resume() {
     List.copyOf(undecided.values()).forEach(Trial::look);
@@ -114,7 +113,7 @@ public final class Coordinator {
             });
   }
 
-  /** Whether a promise is to be kept. EAGAIN while that is open. */
+  /** Whether the prepare with this ticket is committed. Fails with EAGAIN while undecided. */
   public Result<Boolean> verdict(TransactionId id, long ticket) {
     Optional<Decision> decision = local.records().decision(id);
     if (decision.isPresent()) {
@@ -125,7 +124,9 @@ public final class Coordinator {
         : Result.ok(false);
   }
 
-  /** Its client may have asked again since, and another one looks for the answer. */
+  /**
+   * Unregisters the transaction, unless a retry has since started another for the same operation.
+   */
   void ended(Transaction transaction, Optional<OperationId> operation) {
     operation.ifPresent(id -> operations.remove(id, transaction));
   }
@@ -138,12 +139,12 @@ public final class Coordinator {
     undecided.remove(id);
   }
 
-  /** All do their shares; then the decision is forgotten. */
+  /** Has all participants commit, and then deletes the decision. */
   void decided(TransactionId id, Decision decision, long holder, Runnable done) {
     undecided.remove(id);
     concluding.add(id);
     if (decision.stakes().isEmpty()) {
-      // What was spread over partitions when it was asked for had come together by then.
+      // The change spanned partitions when it was requested, but had become local by the decision.
       done.run();
       forget(id);
       return;
@@ -175,7 +176,7 @@ public final class Coordinator {
                     conclude(
                         id,
                         stake,
-                        0, // its client may have given up, and read what is about to change
+                        0, // the client may have timed out and read what is about to change
                         open,
                         done,
                         next.compareTo(LONGEST_PAUSE) < 0 ? next : LONGEST_PAUSE));

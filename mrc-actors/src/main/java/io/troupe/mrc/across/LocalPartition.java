@@ -8,27 +8,27 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** What a partition's transactions need of the partition itself. All is called on one thread. */
+/** The services that transactions need from their own partition. All calls come from one thread. */
 public interface LocalPartition {
   /** The partition's number. */
   int partition();
 
-  /** What is committed. */
+  /** Returns the committed namespace. */
   Namespace records();
 
   /**
-   * Changes records, in one commit, and answers when it is on the disk. EAGAIN where it is not
-   * known whether that was done; any other failure says that it was not.
+   * Changes records in one commit, and replies when that is durable. EAGAIN means that the outcome
+   * is unknown; any other failure means that nothing was committed.
    */
   <T> void change(
       Author author, Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer);
 
-  /** The same of what no client sees. */
+  /** Commits a change that is invisible to clients. */
   default <T> void change(Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
     change(Author.NOBODY, change, answer);
   }
 
-  /** Whether the disk has room for more than what frees some. */
+  /** Whether the disk accepts changes that need space. */
   boolean hasRoom();
 
   /** Whether all partitions check the subtrees of a link that they prepare. */
@@ -36,7 +36,7 @@ public interface LocalPartition {
     return false;
   }
 
-  /** Does something after a while. */
+  /** Runs an action after a delay. */
   void later(Duration pause, Runnable action);
 
   /** Milliseconds since 1970. */

@@ -13,25 +13,25 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.function.Consumer;
 
-/** What one partition does for transactions that others, or it itself, coordinate. */
+/** A partition's participant side of two-phase commit, for both remote and local coordinators. */
 public final class Participant {
-  /** Asked about at a time. */
+  /** The maximum number of transactions in one poll. */
   private static final int MAX_ASKED = 1_000;
 
   private final LocalPartition local;
   private final Peers peers;
   private final Runnable released;
 
-  /** Those that were there at the last look, with their tickets. */
+  /** The prepared transactions at the previous poll, with their tickets. */
   private Map<TransactionId, Long> seen = Map.of();
 
-  /** Behind which these begin, where there are too many for one look. */
+  /** The position after which the current page starts, if there are too many for one poll. */
   private Optional<TransactionId> from = Optional.empty();
 
   /**
-   * Makes one.
+   * Creates a participant.
    *
-   * @param released a transaction has ended: who waited for it may try again
+   * @param released runs when a transaction has ended, so that blocked requests can retry
    */
   public Participant(LocalPartition local, Peers peers, Runnable released) {
     this.local = local;
@@ -42,7 +42,7 @@ public final class Participant {
   public void prepare(
       TransactionId id, List<Share> shares, long holder, Consumer<Result<Vote>> answer) {
     if (shares.stream().anyMatch(Participant::grows) && !local.hasRoom()) {
-      // Its coordinator, which has room, does not look here.
+      // The coordinator checks only its own disk.
       answer.accept(Result.failed(Errno.ENOSPC, "the MRC's disk is full"));
       return;
     }
@@ -55,7 +55,7 @@ public final class Participant {
     return switch (share) {
       case Share.Entry e -> e.from() == 0 && e.to() != 0;
       case Share.Make m -> true;
-      case Share.Link l -> false; // a number more
+      case Share.Link l -> false; // only increments a count
       case Share.Unlink u -> false;
       case Share.RemoveDirectory d -> false;
       case Share.Move m -> false;
@@ -74,8 +74,8 @@ public final class Participant {
   }
 
   /**
-   * Called every second or so: asks how transactions ended of which nobody has told. Where there
-   * are many it takes some after the other: those of a coordinator that is away stay for long.
+   * Asks the coordinators for the outcomes of in-doubt transactions. Call about once a second.
+   * Large numbers are polled page by page, because those of an unreachable coordinator linger.
    */
   public void look() {
     SequencedMap<TransactionId, Long> open = local.records().intents(from, MAX_ASKED);

@@ -12,9 +12,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Asks the partitions of the volume, this one included, what {@link
- * io.troupe.actors.volume.VolumeCommand} has under the same names. Each is answered once; EAGAIN
- * where no answer came, and then it may have been done or not.
+ * Sends {@link io.troupe.actors.volume.VolumeCommand}s to the volume's partitions, including this
+ * one. Each callback runs once. EAGAIN means that no reply came and the outcome is unknown.
  */
 public interface Peers {
   void follow(long inode, Consumer<Result<Attributes>> answer);

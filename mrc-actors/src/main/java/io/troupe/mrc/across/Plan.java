@@ -9,14 +9,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Who does what for a task.
+ * The operations that each partition performs in a transaction.
  *
- * @param promised shares that have to be promised first
- * @param last the coordinator's own, done together with the decision
- * @param ways that must not lead through a directory that moves
- * @param inode that the answer tells of; 0 for none, {@link Share#MADE} for the one that is made
- * @param finding the answer where nothing is to be done. It was put together from several looks:
- *     the shares, which lead to what is there, say when all of it is so at one moment
+ * @param promised operations that must be prepared first
+ * @param last the coordinator's operations, applied in the decision's commit
+ * @param ways paths that must not pass through a moved directory
+ * @param inode the inode in the reply; 0 for none, {@link Share#MADE} for the new one
+ * @param finding the reply if nothing changes. It is based on several reads, so the operations are
+ *     no-ops that verify that all those reads hold at one instant
  */
 record Plan(
     List<Share> promised,
@@ -25,7 +25,7 @@ record Plan(
     long inode,
     Optional<Result<Outcome.Value>> finding) {
 
-  /** From a directory up to the root. */
+  /** Requires that the path from a directory to the root avoids the moved directory. */
   record Way(long from, long without) {}
 
   Plan {
@@ -38,13 +38,13 @@ record Plan(
     return new Plan(List.of(promised), List.of(last), List.of(), inode, Optional.empty());
   }
 
-  /** Whether what it does depends on where names lead, which may change until they are held. */
+  /** Whether the plan depends on the targets of entries, which may change until they are locked. */
   boolean followsNames() {
     return Stream.concat(promised.stream(), last.stream())
         .anyMatch(s -> s instanceof Share.Entry e && e.from() != 0);
   }
 
-  /** Whether it expects of these names what was seen. */
+  /** Whether the plan expects the same entry targets as these preconditions. */
   boolean fits(List<Sighting> sightings) {
     return Stream.concat(promised.stream(), last.stream())
         .noneMatch(
@@ -58,14 +58,14 @@ record Plan(
                                     && s.inode() != e.from()));
   }
 
-  /** The same, with everything promised first, also by the coordinator. */
+  /** Returns a plan in which the coordinator also prepares its operations. */
   Plan allPromised() {
     return new Plan(
         Stream.concat(last.stream(), promised.stream()).toList(), List.of(), ways, inode, finding);
   }
 
   /**
-   * Whether all that others can see is there once it is decided: what was made was there before.
+   * Whether the decision makes the whole change visible: a new directory exists from its prepare.
    */
   boolean isSeenAtOnce() {
     return promised.stream().allMatch(s -> s instanceof Share.Make);

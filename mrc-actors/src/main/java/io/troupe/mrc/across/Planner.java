@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Finds out who has a share in a task. It looks without holding anything: the shares say what they
- * expect, and where that has changed since, ESTALE calls for another look.
+ * Splits a change into operations for each partition. Planning takes no locks: each operation has
+ * preconditions, and ESTALE triggers replanning if they no longer hold.
  */
 record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories) {
   void plan(Task task, Consumer<Result<Plan>> answer) {
@@ -41,8 +41,8 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
   }
 
   /**
-   * Goes on where a directory of this partition and another inode lie in the same trees. That one
-   * is gone is found out later.
+   * Continues if a local directory and another inode are in the same subtrees. A missing inode is
+   * detected later.
    */
   private void inSameTrees(
       long directory, long other, Consumer<Result<Plan>> answer, Runnable goOn) {
@@ -72,7 +72,7 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
     return local.peersCheckLinks() && !a.isDirectory() && a.nlink() > 1;
   }
 
-  /** Of a directory of this partition. Both directories of a rename have the same subtrees. */
+  /** Returns a local directory's subtrees, which are the same for both directories of a rename. */
   private List<Long> treesOf(long directory) {
     return local.records().attributes(directory) instanceof Result.Ok<Attributes>(Attributes a)
         ? a.trees()
@@ -139,7 +139,8 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
     return switch (there) {
       case Result.Ok<Attributes>(Attributes old) -> renameOver(t, moved, old);
       case Result.Failed<Attributes> f when f.errno() == Errno.ESTALE ->
-          Result.failed(Errno.ENOENT, f.detail()); // The directory is gone: trying again is no use.
+          // The directory no longer exists, so a retry cannot help.
+          Result.failed(Errno.ENOENT, f.detail());
       case Result.Failed<Attributes> f when f.errno() != Errno.ENOENT -> f.as();
       case Result.Failed<Attributes> f ->
           t.mode() == RenameMode.EXCHANGE
@@ -169,7 +170,9 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
     return move(t, moved, old.inode(), Optional.of(goes), 0);
   }
 
-  /** An answer that holds if both names lead there at one moment; 0 for a name that is free. */
+  /**
+   * Plans a reply that is valid if both names have these targets at one instant; 0 means no entry.
+   */
   private Result<Plan> found(Task.Rename t, long moved, long old, Result<Outcome.Value> answer) {
     Plan looks =
         divide(
@@ -182,9 +185,9 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
   }
 
   /**
-   * The old name goes, and the new one leads to what it led to.
+   * Plans to remove the old entry and point the new one at its inode.
    *
-   * @param more subdirectories of the new parent, where the parents differ
+   * @param more change in the new parent's subdirectory count, if the parents differ
    */
   private Result<Plan> move(
       Task.Rename t, Attributes moved, long old, Optional<Share> goes, int more) {
@@ -224,8 +227,8 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
   }
 
   /**
-   * Others have to promise their shares. So has this partition where a directory gets another way
-   * to the root: all has to stay as it is while that is looked at.
+   * Selects the operations to prepare: the remote ones, and also the local ones if a directory
+   * changes parent, because nothing may change during the cycle check.
    */
   private Plan divide(List<Share> shares, List<Plan.Way> ways) {
     List<Share> promised = new ArrayList<>();

@@ -10,10 +10,10 @@ import io.troupe.mrc.namespace.Outcome;
 
 /** A client's change that may concern several partitions. */
 public sealed interface Task {
-  /** The whole of it in one partition; EXDEV where that is not all. */
+  /** Applies the whole change locally; fails with EXDEV if another partition is involved. */
   Result<Outcome.Value> apply(NamespaceChange n);
 
-  /** Whether it frees room, so that it is accepted on a full disk. */
+  /** Whether the change frees space, so that it is accepted on a full disk. */
   default boolean reclaims() {
     return false;
   }
@@ -23,9 +23,9 @@ public sealed interface Task {
   }
 
   /**
-   * As the command of the same name in {@code VolumeCommand}, and so the others.
+   * Mirrors the {@code VolumeCommand} of the same name, as do the other records.
    *
-   * @param withParent in its parent's partition, wherever it was to be
+   * @param withParent whether to override the placement and use the parent's partition
    */
   record MakeDirectory(long parent, Name name, int mode, Caller caller, boolean withParent)
       implements Task {

@@ -19,23 +19,22 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A client's task until it is answered. Each {@link Trial} looks anew: what was spread over
- * partitions a moment ago may be in one by now.
+ * Drives a client's change until it is answered. Each {@link Trial} is planned again, because a
+ * change that spanned partitions may have become local.
  */
 final class Transaction {
-  /** Who still waits for a change asks for it each second or so, until its own time is over. */
+  /** A waiting client retries about once a second until its own timeout. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   /**
-   * So long others may have to keep a promise to the first trial, and twice as long to each after
-   * it: where disks are slow, one comes through.
+   * How long participants may stay prepared in the first attempt. The limit doubles with each
+   * attempt, so that one succeeds even on slow disks.
    */
   private static final Duration FIRST_TRIAL = Duration.ofSeconds(2);
 
-  /** Doublings of that. */
   private static final int MAX_DOUBLED = 5;
 
-  /** At most, and drawn at random: others are to get through meanwhile. */
+  /** The upper bound of the random delay that lets competing transactions proceed. */
   private static final int MAX_PAUSE_MILLIS = 30;
 
   private final Coordinator coordinator;
@@ -48,10 +47,12 @@ final class Transaction {
   private long lastAsked;
   private int trials;
 
-  /** What was found is remembered for other attempts. */
+  /** Whether the result is stored for the client's retries. */
   private boolean remembered;
 
-  /** A name is not as it was when the task was allowed: its client has to ask anew. */
+  /**
+   * Whether an entry has changed since authorization, so that the client must send a new request.
+   */
   private boolean isOutdated;
 
   private final List<Consumer<Result<Outcome.Value>>> answers = new ArrayList<>();
@@ -78,7 +79,7 @@ final class Transaction {
     answers.add(answer);
   }
 
-  /** Another attempt of its client is told what this one comes to. */
+  /** Attaches a client's retry, which receives this transaction's result. */
   void join(Attempt other, Consumer<Result<Outcome.Value>> answer) {
     answers.add(answer);
     lastAsked = local.millis();
@@ -99,9 +100,9 @@ final class Transaction {
     return attempt.filter(Attempt::again).isPresent();
   }
 
-  /** Here, if that is enough, or if it was carried out before. */
+  /** Tries the change locally first, which suffices if it is local or was already applied. */
   void begin() {
-    // An attempt before may have been carried out while there was room.
+    // An earlier attempt may have succeeded before the disk became full.
     Function<NamespaceChange, Result<Outcome.Value>> possible =
         task.reclaims() || local.hasRoom()
             ? this::apply
@@ -122,7 +123,8 @@ final class Transaction {
             case Result.Failed<Outcome.Value> f when isOutdated -> answer(f);
             case Result.Failed<Outcome.Value> f when f.errno() == Errno.EXDEV ->
                 planner.plan(task, this::planned);
-            // It may have had nothing to do, and others have asked since: that has to be so then.
+            // The result may be an unstored no-op, and must also hold for the retries that came
+            // since.
             case Result.Ok<Outcome.Value> ok when !remembered && isAskedAgain() -> begin();
             case Result.Ok<Outcome.Value> ok -> answer(ok);
             case Result.Failed<Outcome.Value> f -> ended(f);
@@ -208,7 +210,7 @@ final class Transaction {
     trial.begin();
   }
 
-  /** A directory need not be where it was to be made: its parent's partition serves. */
+  /** Retries a failed mkdir in its parent's partition, since any placement is valid. */
   private void elsewhere(Result.Failed<Outcome.Value> why) {
     if (task instanceof Task.MakeDirectory make && !make.withParent()) {
       task = make.besideParent();
@@ -218,7 +220,7 @@ final class Transaction {
     }
   }
 
-  /** What may be otherwise the next time is tried again, as long as somebody may wait for it. */
+  /** Retries after a transient error for as long as the client may be waiting. */
   private void ended(Result.Failed<Outcome.Value> why) {
     boolean again =
         switch (why.errno()) {
@@ -243,8 +245,8 @@ final class Transaction {
   }
 
   /**
-   * Nothing is changed. Where its client has asked more than once that is remembered first: another
-   * attempt may still be on its way, and must not do what the client was told is over.
+   * Fails without a change. If the client has retried, the failure is stored first, so that an
+   * attempt still in transit cannot succeed after the client has seen the failure.
    */
   private void refused(Result.Failed<Outcome.Value> result) {
     if (isAskedAgain()) {

@@ -23,43 +23,46 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * One transaction: all others promise their shares, the way of a directory that moves is looked at,
- * and the coordinator decides in the commit that carries its own shares out. Until then it drops
- * the transaction by forgetting it.
+ * One run of two-phase commit: the participants prepare, moved directories are checked for cycles,
+ * and the coordinator commits the decision with its own operations. Until then the coordinator
+ * aborts by forgetting the transaction.
  *
- * <p>Of two that want the same the older one keeps what it has and asks again; the younger one
- * gives up what it has. So they never wait for each other, and the oldest of all comes through.
+ * <p>Conflicts are resolved by wait-die: the older transaction keeps its locks and retries, and the
+ * younger one aborts. There is no deadlock, and the oldest always makes progress.
  *
- * <p>What others have promised keeps names and directories from everybody. So a trial has a time,
- * whoever it waits for, this partition's own disk included; it ends when nobody waits for it, too.
+ * <p>Prepared operations lock names and directories, so an attempt has a deadline, even while it
+ * waits for the local disk. It also aborts when no client is waiting.
  */
 final class Trial {
   /** About the time that a transaction takes. */
   private static final Duration PAUSE = Duration.ofMillis(5);
 
-  /** A tree that is deeper changes faster than it can be climbed. */
+  /** A longer walk means that the tree changes faster than it can be traversed. */
   private static final int MAX_STEPS = 10_000;
 
-  /** How it ended. */
+  /** Receives the outcome of the attempt. */
   interface End {
-    /** It is decided: this is the answer. What others have promised may be done a little later. */
+    /**
+     * The transaction is committed with this reply. Participants may apply their operations later.
+     */
     void decided(Outcome.Value value, Decision decision);
 
-    /**
-     * What the plan has found is so at this moment; nothing is changed, but for what has to be
-     * remembered of it.
-     */
+    /** The plan's read-only result is valid now. Stores it for retries if necessary. */
     void remember(NamespaceChange n, Result<Outcome.Value> finding);
 
-    /** That is on the disk. False where more has to be remembered by now. */
+    /**
+     * The confirmation is durable. Returns false if a retry now requires the result to be stored.
+     */
     boolean found(Result<Outcome.Value> finding);
 
-    /** One refuses its share, and the names may lead elsewhere by now: they have to be held. */
+    /**
+     * A participant refused, possibly because entries have changed. A new attempt must lock them.
+     */
     void doubted();
 
     /**
-     * It is dropped. ESTALE: another one may do better; ETIMEDOUT: somebody did not get on, or
-     * nobody waits for it any more.
+     * The attempt is aborted. ESTALE: another attempt may succeed. ETIMEDOUT: a partition was too
+     * slow, or no client is waiting.
      */
     void dropped(Result.Failed<Outcome.Value> why);
   }
@@ -78,17 +81,19 @@ final class Trial {
   private long made;
   private boolean over;
 
-  /** Asks the one that has refused its share. */
+  /** Repeats the prepare request that a participant has refused. */
   private Optional<Runnable> refusing = Optional.empty();
 
-  /** The decision may be on its way to the disk: only what is found there says how it ends. */
+  /**
+   * Whether the decision may be in flight to the disk, so that only the records tell the outcome.
+   */
   private boolean bound;
 
   /**
-   * Not begun.
+   * Creates an attempt without starting it.
    *
-   * @param wanted whether somebody still waits for it
-   * @param until it has until then, in milliseconds since 1970
+   * @param wanted whether a client is still waiting
+   * @param until deadline in epoch milliseconds
    */
   Trial(
       LocalPartition local,
@@ -122,14 +127,14 @@ final class Trial {
     }
   }
 
-  /** To be called now and then: drops what has taken too long, or what nobody waits for. */
+  /** Aborts if the deadline has passed or no client is waiting. Call periodically. */
   void look() {
     if (!bound && (local.millis() > until || !wanted.getAsBoolean())) {
       drop(Errno.ETIMEDOUT, "transaction " + id + " has waited for too long");
     }
   }
 
-  // ---- promises
+  // ---- prepare phase
 
   private void prepare(int partition, List<Share> shares) {
     if (!over) {
@@ -139,9 +144,9 @@ final class Trial {
   }
 
   /**
-   * Takes an answer.
+   * Handles a participant's vote.
    *
-   * @param last whether all others had promised before this one was asked
+   * @param last whether all other participants were prepared before this request was sent
    */
   private void voted(int partition, List<Share> shares, boolean last, Result<Vote> vote) {
     if (over || tickets.containsKey(partition)) {
@@ -166,8 +171,8 @@ final class Trial {
   }
 
   /**
-   * A refusal counts if it is given while all others have promised: then it is about what the names
-   * lead to. So it is asked for once more when they have.
+   * Handles a refusal. It is conclusive only if all other participants were prepared, which fixes
+   * the entries' targets. Otherwise the request is repeated once they are.
    */
   private void refused(int partition, List<Share> shares, boolean last, Result.Failed<Vote> why) {
     if (plan.followsNames() && !plan.last().isEmpty()) {
@@ -204,7 +209,7 @@ final class Trial {
     }
   }
 
-  // ---- the way to the root
+  // ---- cycle check
 
   private void climb(int way) {
     if (way == plan.ways().size()) {
@@ -215,9 +220,8 @@ final class Trial {
   }
 
   /**
-   * What moves was held before, and nobody climbs past what another one holds. Of directories that
-   * would come to lie below each other in a circle, at least one would have been climbed past while
-   * it was held: so there is none.
+   * Walks towards the root. The moved directory is already locked, and no walk passes a directory
+   * that another transaction has locked. Any cycle of moves would require that, so none can form.
    */
   private void climb(int way, long at, int steps) {
     long without = plan.ways().get(way).without();
@@ -263,7 +267,7 @@ final class Trial {
     local.change(
         new Author(holder, Author.Waits.FOR_ITS_OWN),
         n -> {
-          // The disk may have stood still since: who was told that it failed must not find it done.
+          // The disk may have hung meanwhile: never commit after the client has seen a failure.
           bound = n.isDecided(id);
           look();
           if (over) {
@@ -286,7 +290,7 @@ final class Trial {
               drop(Errno.ESTALE, "another attempt was carried out");
             }
             case Result.Ok<Decided>(Decided.Held held) -> waitFor(held.by(), this::decide);
-            // It may be decided: then the next time says so, and nothing else may be done before.
+            // The decision may be durable. The retry finds out, and nothing else may happen before.
             case Result.Failed<Decided> f when f.errno() == Errno.EAGAIN || bound ->
                 local.later(PAUSE, this::decide);
             case Result.Failed<Decided> f -> drop(f.errno(), f.detail());
@@ -335,7 +339,7 @@ final class Trial {
 
   private void release() {
     over = true;
-    // Who does not hear of it asks for the verdict.
+    // A participant that misses this message polls for the outcome.
     promised.keySet().forEach(p -> peers.conclude(p, id, 0, false, 0, done -> {}));
   }
 }

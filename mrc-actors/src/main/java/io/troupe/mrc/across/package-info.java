@@ -1,11 +1,11 @@
 /**
- * Changes that concern several partitions of a volume, as a protocol without Pekko, clock, threads
- * or I/O. The partition that a client asks coordinates: the others promise their shares, it decides
- * with its own, they carry theirs out. Start with {@link io.troupe.mrc.across.Coordinator}.
+ * Two-phase commit for changes that span several partitions of a volume, without Pekko, clock,
+ * threads or I/O. The partition that receives the request coordinates: the participants prepare
+ * their operations, the coordinator commits the decision with its own operations, and the
+ * participants apply theirs. Start with {@link io.troupe.mrc.across.Coordinator}.
  *
- * <p>What is promised, decided or carried out is in the records of a partition, in one commit each,
- * see {@code io.troupe.mrc.namespace.Promises}. A transaction of which its coordinator knows
- * nothing was dropped.
+ * <p>Each prepare, decision and completion is one commit to a partition's records. A transaction
+ * that is unknown to its coordinator was aborted.
  */
 @NullMarked
 package io.troupe.mrc.across;

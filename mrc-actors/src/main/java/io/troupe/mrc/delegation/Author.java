@@ -3,28 +3,29 @@ package io.troupe.mrc.delegation;
 import io.troupe.actors.volume.Attempt;
 
 /**
- * Who asks for a change, as far as delegations go.
+ * The originator of a change, as far as delegations are concerned.
  *
- * @param holder keeps what it has, and gets what it changes; 0 for nobody
+ * @param holder the client that keeps its delegations and gains those of the changed items; 0 for
+ *     none
  */
 public record Author(long holder, Waits waits) {
-  /** Of what the Volume does by itself, or for a client that does not say who it is. */
+  /** The author of the Volume's internal changes and those of unidentified clients. */
   public static final Author NOBODY = new Author(0, Waits.FOR_ITS_OWN);
 
-  /** For which recalls the answer waits. */
+  /** Selects the recalls that the reply waits for. */
   public enum Waits {
-    /** For those of what it changes. */
+    /** Waits for the recalls of the changed items. */
     FOR_ITS_OWN,
     /**
-     * And for all, where it changes nothing: a failure may show what others have just changed, a
-     * success be that of an earlier attempt, whose answer still waits.
+     * Also waits for all recalls if nothing changes: a failure may expose another client's recent
+     * change, and a success may be that of an earlier attempt whose reply is still waiting.
      */
     FOR_ANY,
-    /** Others wait for this one. */
+    /** Does not wait, because other requests are waiting for this change. */
     FOR_NONE
   }
 
-  /** Of a client. */
+  /** Returns the author of a client request. */
   public static Author of(Attempt attempt) {
     return new Author(attempt.holder(), Waits.FOR_ANY);
   }

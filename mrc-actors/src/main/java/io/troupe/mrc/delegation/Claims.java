@@ -16,15 +16,15 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * The inodes for which each holder may have buffered changes. Unlike other delegations, claims
- * outlive the holder's term and the Volume.
+ * The exclusive delegations (claims): the inodes for which each holder may have buffered changes.
+ * Unlike other delegations, they outlive the holder's lease and the Volume.
  *
- * <p>While the term lasts, {@link Grants} recalls claimed inodes one by one. Afterwards the holder
+ * <p>While the lease lasts, {@link Grants} recalls claimed inodes one by one. Afterwards the holder
  * is <i>absent</i>, and requests that need one of its inodes wait here until it has flushed its
  * backlog. If a request still waits at the timeout, the holder is <i>evicted</i>: it loses all its
  * claims, and its batches are refused until it confirms that its backlog is empty.
  *
- * <p>One thread, no I/O.
+ * <p>Single-threaded, no I/O.
  */
 public final class Claims {
   private static final int CHUNK_SHIFT = 6;
@@ -190,7 +190,9 @@ public final class Claims {
     absentByChunk.computeIfAbsent(chunk, none -> new ArrayList<>(1)).add(c);
   }
 
-  /** The holder's backlog is empty, and it buffers nothing more under its claims so far. */
+  /**
+   * Releases all claims of a holder whose backlog is empty and that no longer buffers under them.
+   */
   void release(long holder) {
     Claimant c = claimants.remove(holder);
     if (c != null) {
@@ -218,7 +220,7 @@ public final class Claims {
   // ---- absent holders
 
   /**
-   * The holder's term has expired.
+   * Handles the expiry of a holder's delegation lease.
    *
    * @param recalled when its oldest unanswered recall was sent
    * @param retry retries the requests that have waited for its recalls
@@ -284,7 +286,7 @@ public final class Claims {
     return false;
   }
 
-  /** Refuses the rest of a holder's backlog. Waiting requests go on at the next tick. */
+  /** Refuses the rest of a holder's backlog. Waiting requests resume at the next tick. */
   public void evict(long holder) {
     Claimant c = claimants.computeIfAbsent(holder, Claimant::new);
     if (c.state != State.EVICTED) {
@@ -337,7 +339,7 @@ public final class Claims {
     }
   }
 
-  /** To be called once all nodes maintain the records. */
+  /** Starts persisting the claims. Call once all nodes can maintain the records. */
   public void startRecording() {
     if (!isRecorded && rules.contains(Rule.RECORD_CLAIMS)) {
       isRecorded = true;
@@ -354,7 +356,9 @@ public final class Claims {
     }
   }
 
-  /** Goes first, so that an eviction is committed no later than the changes that it admits. */
+  /**
+   * Queues the record first, so that an eviction commits no later than the changes that it admits.
+   */
   private void recordState(Claimant c) {
     if (isRecorded) {
       unsaved.putFirst(

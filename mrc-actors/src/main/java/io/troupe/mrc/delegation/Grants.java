@@ -22,46 +22,53 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The delegations of one partition. Nothing says to a holder that it has one: it has what it has
- * read or changed, until it is recalled. A holder that does not answer a recall in time is given
- * up, when its term is over by its own clock, too. Only its {@link Claims} outlast that.
+ * The delegations of one partition. They are implicit: a holder may cache whatever it has read or
+ * changed until that is recalled. A holder that does not answer a recall in time is dropped, once
+ * its lease has also expired by its own clock. Only its entries in {@link Claims} remain.
  *
- * <p>The clock stops while the MRC does, so that no holder is given up for that. One thread, no
+ * <p>The clock stops while the MRC is paused, so that a pause expires no lease. Single-threaded, no
  * I/O.
  */
 public final class Grants {
   /** The interval of {@link #tick}. */
   public static final Duration TICK = Duration.ofMillis(250);
 
-  /** Of a term, and for a recall. As long as a master's lease: after its death nothing is left. */
+  /**
+   * The lease duration and recall timeout. It equals the master's lease, so that no delegation
+   * outlives a dead master.
+   */
   private static final int TERM_MILLIS = 3_000;
 
-  /** Who is not heard of for so long is given up, though nobody waits for it. */
+  /** A holder that is silent for this long is dropped, even if no request waits for it. */
   private static final int SILENT_MILLIS = 10_000;
 
-  /** Who says that it hands over is waited for beyond its term, while it says so that often. */
+  /** A holder that reports a running flush at least this often is awaited beyond its lease. */
   private static final int HANDING_MILLIS = 2_000;
 
   private static final int REPEAT_MILLIS = 400;
 
-  /** Of all holders, about 30 MB; each has its share, and at least {@link #LEAST}. */
+  /**
+   * The total for all holders, about 30 MB. Each gets an equal share, and at least {@link #LEAST}.
+   */
   private static final int MOST = 1 << 18;
 
   private static final int LEAST = 16;
   private static final int MAX_RECALLED = 1_024;
   private static final int MAX_REPEATED = 64;
 
-  /** More are forgotten, and asked again. */
+  /** Further reads are dropped, and their clients retry. */
   private static final int MAX_PARKED = 10_000;
 
-  /** What it has to tell. */
+  /** The outgoing messages and events. */
   public interface Port {
     void recall(ActorRef<SessionEvent> session, Recall recall);
 
-    /** The records need not name it any more. */
+    /** The holder's record can be deleted. */
     void gone(long holder);
 
-    /** The holder has answered a recall or was evicted, and no request has gone on since. */
+    /**
+     * The holder has answered a recall or was evicted. Called before the waiting requests resume.
+     */
     void released(long holder);
   }
 
@@ -72,20 +79,25 @@ public final class Grants {
   private final Map<Long, Holder> holders = new LinkedHashMap<>();
   private final Holdings holdings = new Holdings();
 
-  /** Owes the recalls that stand for {@linkplain #block blocked} files. No client has its id. */
+  /**
+   * The pseudo-holder whose recalls represent {@linkplain #block blocked} files. No client has its
+   * id.
+   */
   private final Holder recovery = new Holder(Long.MIN_VALUE, 0, 0);
 
-  /** By the batch under way: the records may show it before it is recalled. */
+  /**
+   * The cache keys of the batch in flight, whose changes may be readable before they are recalled.
+   */
   private final Set<Long> changing = new HashSet<>();
 
   private final List<Runnable> parked = new ArrayList<>();
   private long numbers;
 
   /**
-   * Nobody holds anything.
+   * Creates an empty table.
    *
-   * @param millis must never run faster than real time, or terms would end early
-   * @param random numbers of terms and recalls follow it, and are no other Volume's
+   * @param millis must never run faster than real time, or leases would end early
+   * @param random start of the lease and recall numbers, which must differ from other Volumes'
    */
   public Grants(Port port, Claims claims, LongSupplier millis, long random, Set<Rule> rules) {
     this.millis = millis;
@@ -99,14 +111,14 @@ public final class Grants {
     return claims;
   }
 
-  /** Whether nobody has a term or a claim, and no file is blocked. */
+  /** Whether no holder has a lease or a claim, and no file is blocked. */
   public boolean isIdle() {
     return holders.isEmpty() && recovery.recalls.isEmpty() && !claims.hasAbsent();
   }
 
-  // ---- terms
+  // ---- delegation leases
 
-  /** An earlier Volume may have given anything to those whom the records name. */
+  /** Recalls everything from the recorded holders, since an earlier Volume's grants are unknown. */
   public void begin(List<Long> noted) {
     if (rules.contains(Rule.RECALL_ALL_AT_BEGIN)) {
       for (long id : noted) {
@@ -121,13 +133,13 @@ public final class Grants {
     return holders.computeIfAbsent(id, i -> new Holder(i, ++numbers, millis.getAsLong()));
   }
 
-  /** Whether it does not know yet that this Volume has begun. */
+  /** Whether the holder has yet to learn that this Volume has started. */
   public boolean isBehind(long id) {
     Holder holder = holders.get(id);
     return holder != null && holder.session.isEmpty();
   }
 
-  /** The session of a holder that has renewed its term with this Volume. */
+  /** Returns the session of a holder that has renewed its lease with this Volume. */
   public Optional<ActorRef<SessionEvent>> session(long id) {
     return Optional.ofNullable(holders.get(id)).flatMap(holder -> holder.session);
   }
@@ -136,13 +148,13 @@ public final class Grants {
     return holders.containsKey(id);
   }
 
-  /** Whether the records name it; it is not to be told of a term before. */
+  /** Whether the holder is recorded. It must not be granted a lease before that. */
   public boolean isNoted(long id) {
     Holder holder = holders.get(id);
     return holder != null && holder.isNoted;
   }
 
-  /** They do now. False where it was given up meanwhile. */
+  /** Marks the holder as recorded. Returns false if its lease has ended meanwhile. */
   public boolean noted(long id, long term) {
     Holder holder = holders.get(id);
     if (holder == null || holder.term != term) {
@@ -170,7 +182,7 @@ public final class Grants {
     c.done().forEach(n -> answered(holder, n, this::done));
     if (claims.owesFlush(holder.id)
         && holder.recalls.values().stream().noneMatch(r -> r.endsClaims() && !r.isHeard)) {
-      // Sent only with the term, whose new number makes the holder drop its claims first.
+      // Sent only with the lease, whose new number makes the holder drop its claims first.
       Recall flush = new Recall(++numbers, Recall.Cause.WANTED, List.of(), OpenRecall.BACKLOG);
       holdings.begun(new OpenRecall(holder, flush, now));
     }
@@ -207,7 +219,7 @@ public final class Grants {
     }
   }
 
-  /** Ends the terms and claims that have timed out. */
+  /** Ends the leases and claims that have timed out. */
   public void tick() {
     claims.tick();
     holders.values().stream().filter(this::isOverdue).toList().forEach(this::giveUp);
@@ -251,9 +263,9 @@ public final class Grants {
   }
 
   /**
-   * Makes requests about a file wait, as for a writer that has not answered a recall.
+   * Blocks requests for a file, as if a writer had not answered a recall.
    *
-   * @return ends that; may be run more than once
+   * @return an idempotent action that unblocks the file
    */
   public Runnable block(long inode) {
     if (!rules.contains(Rule.WAIT_FOR_SIZE_RECOVERY)) {
@@ -296,12 +308,12 @@ public final class Grants {
     }
   }
 
-  // ---- what is held alone
+  // ---- exclusive delegations
 
   /**
-   * Gives a holder alone those inodes of which nobody else holds anything, or is about to.
+   * Grants exclusive delegations of the inodes that no other client holds or is about to hold.
    *
-   * @return which
+   * @return the granted inodes
    */
   public List<Long> claim(long id, long number, List<Long> inodes) {
     Holder holder = holders.get(id);
@@ -343,7 +355,9 @@ public final class Grants {
     return holdings.writer(inode).isPresent();
   }
 
-  /** Whether nobody else has changed an inode since a holder has got it alone. */
+  /**
+   * Whether no other client has changed the inode since this holder got its exclusive delegation.
+   */
   public boolean isAlone(long id, long inode) {
     return holdings.writer(inode).filter(h -> h.id == id).isPresent()
         || holdings.recalls(List.of(inode)).stream()
@@ -356,9 +370,9 @@ public final class Grants {
   }
 
   /**
-   * Whether a look into a directory has to wait for who holds it alone.
+   * Whether a read of a directory has to wait for its exclusive holder.
    *
-   * @param again is run when that has handed over
+   * @param again runs when that holder has flushed
    */
   public boolean holdsBack(long reader, long directory, Runnable again) {
     return rules.contains(Rule.LOOKUPS_ASK_THE_WRITER)
@@ -366,7 +380,7 @@ public final class Grants {
             || waitsForWriters(reader, List.of(directory), true, again));
   }
 
-  /** The same of a change that rests on these inodes. */
+  /** Whether a change that depends on these inodes has to wait for their exclusive holders. */
   public boolean holdsBack(Author author, List<Long> inodes, Runnable again) {
     return rules.contains(Rule.CHANGES_ASK_THE_WRITER)
         && (claims.holdsBack(author.holder(), inodes, false, again)
@@ -375,7 +389,9 @@ public final class Grants {
   }
 
   /**
-   * @param orUnknown also for those to whom an earlier Volume may have given anything
+   * Recalls the inodes from their exclusive holders, and returns whether the request has to wait.
+   *
+   * @param orUnknown whether to wait also for an earlier Volume's holders, whose grants are unknown
    */
   private boolean waitsForWriters(
       long asker, List<Long> inodes, boolean orUnknown, Runnable again) {
@@ -400,10 +416,10 @@ public final class Grants {
   // ---- reads
 
   /**
-   * Whether these subjects may be shown now; the reader holds them then.
+   * Whether these cache keys may be read now. If so, the reader gets their delegations.
    *
-   * @param reader 0 for nobody who holds anything
-   * @param again is run when it may be so, if it is not now
+   * @param reader 0 for a client without delegations
+   * @param again runs when a blocked read may be retried
    */
   public boolean admits(long reader, List<Long> subjects, Runnable again) {
     askWriters(reader, subjects);
@@ -423,17 +439,19 @@ public final class Grants {
   }
 
   /**
-   * For a read of many that was not admitted: some of them may be busy at any time. What has become
-   * a writer's since is shown as it was before, and recalled from the reader at once.
+   * Admits the retry of a bulk read, which could starve because some of its items may always be
+   * busy. Items that a writer has acquired since are returned in their earlier state and recalled
+   * from the reader immediately.
    *
-   * @param answer with the records as they are now
+   * @param answer sends the reply, based on the current records
    */
   public void admitAgain(long reader, List<Long> subjects, Runnable again, Runnable answer) {
     if (claims.holdsBack(reader, subjects, true, again)) {
       return;
     }
     if (holdings.unheard(subjects).stream().anyMatch(r -> r.holder == recovery)) {
-      untilHeard(subjects, again).go(); // the records of a blocked file were outdated before
+      // a blocked file's records were already stale before this read
+      untilHeard(subjects, again).go();
       return;
     }
     if (parks(subjects, again)) {
@@ -498,14 +516,16 @@ public final class Grants {
 
   // ---- changes
 
-  /** The batch that is about to be committed changes these. */
+  /** Registers the cache keys that the next commit changes. */
   public void changing(List<Long> subjects) {
     if (!isIdle() && rules.contains(Rule.READS_WAIT_FOR_THE_BATCH)) {
       changing.addAll(subjects);
     }
   }
 
-  /** Whatever became of it. Returns the reads that have waited, to be run before the next one. */
+  /**
+   * Ends the batch, whatever its outcome. Returns the parked reads, to run before the next batch.
+   */
   public List<Runnable> batchEnded() {
     changing.clear();
     List<Runnable> waited = List.copyOf(parked);
@@ -514,10 +534,10 @@ public final class Grants {
   }
 
   /**
-   * One operation of the batch is committed.
+   * Issues the recalls for one committed operation of the batch.
    *
-   * @param alone inodes among the subjects that its author holds alone from now on
-   * @return runs its answers when they may be given; to be used at once
+   * @param alone the changed inodes that the author now holds exclusively
+   * @return an executor that delays replies until they may be sent; use it immediately
    */
   public Executor changed(Author author, List<Long> subjects, List<Long> alone, boolean succeeded) {
     if (isIdle()) {
@@ -540,7 +560,7 @@ public final class Grants {
           Wait wait = new Wait(answer);
           unheard.forEach(wait::untilHeard);
           for (OpenRecall r : awaited) {
-            // The author's own kernel may wait for this answer before it drops anything.
+            // The author's own kernel may wait for this reply before it invalidates its cache.
             if (untilDone && r.holder.id != author.holder()) {
               wait.untilDone(r);
             } else {
@@ -557,7 +577,9 @@ public final class Grants {
         : List.of();
   }
 
-  /** Returns all recalls of them, earlier ones included. */
+  /**
+   * Recalls the keys from other holders, and returns all their pending recalls, even earlier ones.
+   */
   private List<OpenRecall> recallFromOthers(Author author, List<Long> subjects) {
     long before = numbers;
     Map<Holder, List<Long>> others = new LinkedHashMap<>();

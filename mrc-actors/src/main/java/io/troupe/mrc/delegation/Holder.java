@@ -9,24 +9,24 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** One term of one mount. */
+/** The state of one mount during one delegation lease. */
 final class Holder {
   final long id;
   final long term;
 
-  /** Shared by all subjects that nobody else holds. */
+  /** The holder list shared by all cache keys that only this mount holds. */
   final List<Holder> sole = List.of(this);
 
-  /** True of those that it holds alone. What was asked for least lately comes first. */
+  /** The delegated cache keys, least recently used first. The value is true if exclusive. */
   final Map<Long, Boolean> subjects = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** How many of them are names, by {@link Subjects#firstBeside}. */
+  /** The number of delegated names per directory, keyed by {@link Subjects#firstBeside}. */
   final Map<Long, Integer> names = new HashMap<>();
 
-  /** The oldest first. */
+  /** The pending recalls, oldest first. */
   final SequencedMap<Long, OpenRecall> recalls = new LinkedHashMap<>();
 
-  /** Empty while only the records know of it. */
+  /** Empty while the holder is known only from the records. */
   Optional<ActorRef<SessionEvent>> session = Optional.empty();
 
   boolean isNoted;
@@ -34,7 +34,7 @@ final class Holder {
   long renewedMillis;
   int most;
 
-  /** Until then it is known to be at work on a recall. */
+  /** The time until which the holder counts as flushing in response to a recall. */
   long handsOverUntil;
 
   Holder(long id, long term, long nowMillis) {
@@ -43,7 +43,7 @@ final class Holder {
     this.renewedMillis = nowMillis;
   }
 
-  /** Since when it owes an answer; now where it owes none. */
+  /** Returns when the oldest pending recall was sent, or the current time if there is none. */
   long owesSince(long nowMillis) {
     return recalls.isEmpty() ? nowMillis : recalls.firstEntry().getValue().sentMillis;
   }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Who holds which subject, and which recalls of it are under way. */
+/** Indexes holders and pending recalls by cache key. */
 final class Holdings {
   private final Map<Long, List<Holder>> holders = new HashMap<>();
   private final Map<Long, List<OpenRecall>> bySubject = new HashMap<>();
@@ -24,7 +24,7 @@ final class Holdings {
     return holders.getOrDefault(subject, List.of());
   }
 
-  /** Who holds it alone; nobody else holds it then. */
+  /** Returns the exclusive holder, which is then the only one. */
   Optional<Holder> writer(Long subject) {
     List<Holder> all = of(subject);
     return all.size() == 1 && all.getFirst().subjects.getOrDefault(subject, false)
@@ -40,7 +40,7 @@ final class Holdings {
     }
   }
 
-  /** Whether it held it alone. */
+  /** Removes a delegation, and returns whether it was exclusive. */
   boolean remove(Holder holder, Long subject) {
     unlist(holder, subject);
     Subjects.firstBeside(subject)
@@ -84,7 +84,7 @@ final class Holdings {
     index.computeIfPresent(subject, (s, all) -> all.remove(r) && all.isEmpty() ? null : all);
   }
 
-  /** They were changed with what a recall is about, or on top of it. */
+  /** Registers keys that were changed together with the recalled ones, or based on them. */
   void tellOf(OpenRecall r, List<Long> subjects) {
     for (Long subject : subjects) {
       if (r.telling.add(subject)) {
@@ -93,7 +93,7 @@ final class Holdings {
     }
   }
 
-  /** Those that have to be heard before anybody is shown any of these. */
+  /** Returns the recalls that must be acknowledged before any of these keys is read. */
   List<OpenRecall> unheard(List<Long> subjects) {
     if (open.isEmpty()) {
       return List.of();
@@ -107,7 +107,7 @@ final class Holdings {
     return open;
   }
 
-  /** Those that concern any of these. */
+  /** Returns the pending recalls that cover any of these keys. */
   Set<OpenRecall> recalls(List<Long> subjects) {
     if (open.isEmpty()) {
       return Set.of();

@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A recall that is not done, and who waits for it. */
+/** An unfinished recall and the actions that wait for it. */
 final class OpenRecall {
   /**
    * No inode has this number. Clients of all versions flush their backlog before they answer a
@@ -20,13 +20,13 @@ final class OpenRecall {
   final List<Runnable> whenHeard = new ArrayList<>(0);
   final List<Runnable> whenDone = new ArrayList<>(0);
 
-  /** Beside its own: who saw these as they are would know more than its holder. */
+  /** Further cache keys whose current state would expose a change that the holder has not seen. */
   final Set<Long> telling = new HashSet<>(0);
 
   boolean isHeard;
   boolean isDone;
 
-  /** What its holder may still show is not so any more. */
+  /** Whether the holder's cached state is stale. */
   boolean isOutdated;
 
   OpenRecall(Holder holder, Recall recall, long sentMillis) {
@@ -36,7 +36,7 @@ final class OpenRecall {
     this.isOutdated = recall.cause() == Recall.Cause.CHANGED || recall.cause() == Recall.Cause.ALL;
   }
 
-  /** Whether its holder knows other things than the records. */
+  /** Whether the holder's state may differ from the records. */
   boolean matters() {
     return isOutdated || !recall.alone().isEmpty();
   }

@@ -1,36 +1,38 @@
 package io.troupe.mrc.delegation;
 
-/** What the promise of {@link Grants} rests on. Only tests leave a rule out, to see it missed. */
+/**
+ * The safety rules of {@link Grants}. Only tests disable one, to verify that they detect the fault.
+ */
 public enum Rule {
   /** A change is answered when its recalls are done. */
   CHANGES_WAIT,
-  /** Also for those that were under way before it. */
+  /** A change also waits for recalls that were pending before it. */
   WAIT_FOR_EARLIER_RECALLS,
-  /** So is an attempt that finds it carried out. */
+  /** A retry that finds its change applied also waits for the recalls. */
   REPEATS_WAIT,
-  /** A read shows a change when all have heard of it. */
+  /** A read exposes a change only after all holders have acknowledged its recalls. */
   READS_WAIT,
-  /** Also one that was made together with it, or on top of it. */
+  /** Reads also wait for items that were changed together with a recalled one, or based on it. */
   SHOW_CHANGES_WHOLE,
-  /** And not while it is being committed. */
+  /** A read does not expose a change that is still being committed. */
   READS_WAIT_FOR_THE_BATCH,
-  /** Who writes alone tells how far before others look. */
+  /** An exclusive writer reports the file size before other clients read it. */
   ASK_THE_WRITER,
-  /** So does who holds a directory alone, before others look for a name in it. */
+  /** A directory's exclusive holder flushes before other clients look up a name in it. */
   LOOKUPS_ASK_THE_WRITER,
-  /** And before a change rests on what it holds. */
+  /** An exclusive holder flushes before another client's change depends on its inodes. */
   CHANGES_ASK_THE_WRITER,
-  /** Nobody gets alone what another holds. */
+  /** No exclusive delegation is granted for an inode that another client holds. */
   CLAIM_WHAT_IS_FREE,
-  /** Nor a directory in which another holds a name. */
+  /** No exclusive delegation is granted for a directory in which another client holds a name. */
   CLAIM_FREE_NAMES,
-  /** A Volume that begins anew recalls all from those whom the records name. */
+  /** A restarted Volume recalls everything from the recorded holders. */
   RECALL_ALL_AT_BEGIN,
-  /** Who does not answer a recall gets no more time than it has. */
+  /** A renewal does not extend the lease beyond the timeout of an unanswered recall. */
   SHORTEN_TERMS,
   /** Requests about a file wait while its size is recovered from the OSDs. */
   WAIT_FOR_SIZE_RECOVERY,
-  /** Requests wait for the claims of a holder whose term has expired. */
+  /** Requests wait for the claims of a holder whose lease has expired. */
   WAIT_FOR_CLAIMS,
   /** Claims and evictions survive a restart of the Volume. */
   RECORD_CLAIMS,

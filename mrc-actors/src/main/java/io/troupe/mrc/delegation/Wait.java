@@ -1,10 +1,10 @@
 package io.troupe.mrc.delegation;
 
-/** Does something when some recalls have come so far. */
+/** Runs an action once a set of recalls has been acknowledged or completed. */
 final class Wait {
   private final Runnable action;
 
-  /** And one until all are named. */
+  /** The number of awaited recalls, plus one until all have been added. */
   private int open = 1;
 
   Wait(Runnable action) {
@@ -29,7 +29,7 @@ final class Wait {
     return open == 1;
   }
 
-  /** All are named. */
+  /** Called for each awaited recall, and once by the creator after adding them all. */
   void go() {
     if (--open == 0) {
       action.run();

@@ -1,8 +1,8 @@
 /**
- * Who holds what of a partition, and who has to hear of a change before it is answered. {@link
- * io.troupe.mrc.delegation.Grants} is the pure core; all of it is in memory, and the records say no
- * more than who may hold anything. What a change has written is recalled when it is committed, and
- * its answer waits; so does each read that would show it.
+ * Tracks a partition's delegations, and recalls them before a conflicting change is acknowledged.
+ * {@link io.troupe.mrc.delegation.Grants} is the pure core. Its state is in memory; the records
+ * name the clients that may hold delegations. Changed items are recalled at commit, and both the
+ * reply and any read that would expose the change wait for the recalls.
  */
 @NullMarked
 package io.troupe.mrc.delegation;

@@ -45,10 +45,10 @@ public final class FileEntity {
   /** Opens and truncates that may wait. */
   private static final int MAX_WAITING = 1_024;
 
-  /** Opens remembered by their names, for those that are asked for again. */
+  /** The number of operation ids kept to deduplicate retried opens. */
   private static final int MAX_COUNTED = 1_000;
 
-  /** After which a cut that failed is tried again, as long as the entity lives. */
+  /** The delay before a failed OSD truncate is retried, for as long as the entity lives. */
   private static final Duration CUT_AGAIN = Duration.ofSeconds(1);
 
   /** Tells the entity to stop. */
@@ -57,30 +57,30 @@ public final class FileEntity {
   private record SessionGone(ActorRef<SessionEvent> session) implements FileCommand.Local {}
 
   /**
-   * The request is answered; one that failed counts nobody as a holder.
+   * A step has completed. A failed open is no longer counted.
    *
-   * @param cut what it came to, where that answers all who wait for a pending cut
+   * @param cut the result, if it also answers all requests that wait for a pending truncate
    */
   private record StepDone(
       Optional<FileCommand.Open> notOpened, boolean toCut, Optional<Result<FileDescription>> cut)
       implements FileCommand.Local {}
 
-  /** A cut is pending, and perhaps nobody asks for it. */
+  /** Retries a pending truncate, since no client may ask for it. */
   private record CutAgain() implements FileCommand.Local {}
 
   private record Released(Result<Done> result) implements FileCommand.Local {}
 
-  /** The record says where the content is: what the OSD that had it is to be answered. */
+  /** The inode records the new location. Carries the reply for the source OSD. */
   private record Relocated(Result<Noted> result, ActorRef<Result<Noted>> replyTo)
       implements FileCommand.Local {}
 
   private FileEntity() {}
 
   /**
-   * The entity of one file on this node.
+   * Creates the entity of one file on this node.
    *
-   * @param tenure the epoch under which the Volume beside it serves, NONE while it does not: what
-   *     is in memory counts under the same one only
+   * @param tenure the epoch of the local Volume, or NONE while it is not serving. The in-memory
+   *     state is valid for one epoch only
    */
   public static Behavior<FileCommand> create(
       FileId file, Entities entities, Duration timeout, Supplier<Epoch> tenure) {
@@ -111,12 +111,12 @@ public final class FileEntity {
     private boolean cutsAgain;
 
     /**
-     * A request that talks to the Volume or the OSDs.
+     * A request that involves the Volume or the OSDs.
      *
-     * @param opener who is to be counted when it succeeds, if anybody
-     * @param counted whether it was, when it came
-     * @param finishesCut and does nothing else
-     * @param asked by {@link System#nanoTime}
+     * @param opener the open to count on success, if any
+     * @param counted whether that open was counted on arrival
+     * @param finishesCut whether the step only completes a pending truncate
+     * @param asked arrival time, from {@link System#nanoTime}
      */
     private record Step(
         Optional<FileCommand.Open> opener,
@@ -154,7 +154,7 @@ public final class FileEntity {
       return FileState.EMPTY;
     }
 
-    /** Who holds the file was counted under one epoch, and is written under no other. */
+    /** Fences the persisted open counts with the epoch under which they were counted. */
     @Override
     public SnapshotAdapter<FileState> snapshotAdapter() {
       return new SnapshotAdapter<>() {
@@ -234,7 +234,7 @@ public final class FileEntity {
     }
 
     private Effect<FileState> open(FileState state, FileCommand.Open open) {
-      // Counted before it is known to succeed: an unlink in between must not take the file away.
+      // Count the open before it succeeds, so that a concurrent unlink cannot delete the file.
       boolean counted = !isFull() && counts(open);
       return step(
           new Step(
@@ -246,7 +246,7 @@ public final class FileEntity {
               System.nanoTime()));
     }
 
-    /** Once for all attempts. */
+    /** Counts an open once for all its attempts, and returns whether this call counted it. */
     private boolean counts(FileCommand.Open open) {
       boolean counts = open.operation().map(this::isFirst).orElse(true);
       if (counts && table.open(open.session())) {
@@ -288,10 +288,7 @@ public final class FileEntity {
       return Effect().none();
     }
 
-    /**
-     * Something that is to see no half of a truncate, and no truncate half of it. Whoever asks for
-     * it asks again where it is not answered.
-     */
+    /** Queues work that must not overlap a truncate. The requester retries if it gets no reply. */
     private <T> Effect<FileState> beside(
         Supplier<CompletionStage<Result<T>>> work, Consumer<Result<T>> answer) {
       return step(
@@ -307,7 +304,9 @@ public final class FileEntity {
               context.getSystem().ignoreRef()));
     }
 
-    /** Who has it open since before that goes to the OSD that had it. */
+    /**
+     * Tells the source OSD whether the file is open, since earlier openers still contact that OSD.
+     */
     private Effect<FileState> relocated(Relocated r) {
       r.replyTo().tell(r.result().map(noted -> new Noted(noted.isOpen() || !table.isEmpty())));
       return Effect().none();
@@ -325,7 +324,7 @@ public final class FileEntity {
         return;
       }
       Step next = step;
-      // The attempt that counted for it may have failed since.
+      // The earlier attempt that counted this open may have failed since.
       Optional<FileCommand.Open> opener =
           next.opener().filter(open -> next.counted() || counts(open));
       busy = true;
@@ -348,12 +347,12 @@ public final class FileEntity {
                         failed ? opener : Optional.empty(),
                         toCut,
                         cutIsKnown ? Optional.of(result) : Optional.empty()));
-                // After that: who is told and asks anew gets no answer of this step.
+                // Reply last, so that the client's next request cannot receive this step's result.
                 next.replyTo().tell(result);
               });
     }
 
-    /** Whoever asked has asked again, or was told that it failed: nothing is to happen any more. */
+    /** Whether the requester has already retried or failed, so that the step must not run. */
     private boolean isTooOld(Step step) {
       return System.nanoTime() - step.asked() > timeout.toNanos();
     }
@@ -382,7 +381,10 @@ public final class FileEntity {
       return stopping && !busy ? stop(state) : holdersChanged(state);
     }
 
-    /** One by one they would wait for the same OSDs each, and truncates behind them for all. */
+    /**
+     * Answers all waiters together. Otherwise each would wait for the same OSDs in turn, and delay
+     * the truncates behind it.
+     */
     private void answerThoseBehindACut(Result<FileDescription> cut) {
       waiting.removeIf(
           step -> {
@@ -415,13 +417,13 @@ public final class FileEntity {
       return holdersChanged(state);
     }
 
-    /** Of a file without a name, who holds it must survive a crash; without holders it goes. */
+    /** Persists the open counts of an unlinked file, or releases the file if it is not open. */
     private Effect<FileState> holdersChanged(FileState state) {
       if (!unlinked) {
         return Effect().none();
       }
       if (!table.isEmpty()) {
-        // The Volume reminds of unlinked files again and again.
+        // The Volume repeats its notification for unlinked files.
         FileState now = table.snapshot();
         return now.equals(state) ? Effect().none() : Effect().persist(now);
       }
@@ -437,10 +439,13 @@ public final class FileEntity {
                   failure == null ? result : Result.failed(Errno.EIO, failure.toString())));
     }
 
-    /** A release that failed is asked for again by the Volume, which remembers the orphan. */
+    /**
+     * Handles the reply to a release. After a failure the Volume keeps the orphan and triggers a
+     * retry.
+     */
     private Effect<FileState> released(FileState state, Released released) {
       if (released.result() instanceof Result.Failed<Done> f && f.errno() == Errno.EAGAIN) {
-        return Effect().none(); // The Volume does not know yet who has what open.
+        return Effect().none(); // The Volume does not know all opens yet.
       }
       if (released.result() instanceof Result.Failed<Done>(Errno errno, String detail)) {
         context.getLog().warn("file={} event=release-failed errno={} {}", file, errno, detail);
@@ -449,7 +454,7 @@ public final class FileEntity {
       return stop(state);
     }
 
-    /** Whoever waits is answered first; what they ask for ends, since each step has its timeout. */
+    /** Stops after the queued requests are answered, which is bounded by each step's timeout. */
     private Effect<FileState> stop(FileState state) {
       stopping = true;
       if (busy) {

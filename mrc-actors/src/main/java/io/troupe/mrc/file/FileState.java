@@ -7,8 +7,8 @@ import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Who has the file open; kept only where memory alone would not do: while it has no name, and while
- * the entity is passivated.
+ * A file's open counts. They are persisted only while the file is unlinked or its entity is
+ * passivated.
  */
 public record FileState(List<Holder> holders) implements KryoSerializable, Essential {
   static final FileState EMPTY = new FileState(List.of());

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** How often each session has the file open. */
+/** Counts each session's opens of one file. */
 public final class OpenTable {
   private final Map<ActorRef<SessionEvent>, Integer> opens = new LinkedHashMap<>();
 
@@ -28,19 +28,18 @@ public final class OpenTable {
     return opens.merge(session, 1, Integer::sum) == 1;
   }
 
-  /** The session has the file open so often, or more often; true where none was known. */
+  /** Raises the session's count to at least the given value; true if it had no opens. */
   public boolean atLeast(ActorRef<SessionEvent> session, int times) {
     int known = opens(session);
     opens.put(session, Math.max(known, times));
     return known == 0;
   }
 
-  /** Opens of one session. */
   public int opens(ActorRef<SessionEvent> session) {
     return opens.getOrDefault(session, 0);
   }
 
-  /** Nobody else has the file open. */
+  /** Whether no other session has the file open. */
   public boolean isOnlyOf(ActorRef<SessionEvent> session) {
     return opens.isEmpty() || (opens.size() == 1 && opens.containsKey(session));
   }
@@ -53,7 +52,7 @@ public final class OpenTable {
     return opens.containsKey(session);
   }
 
-  /** True for the session's last close. A close too many is ignored. */
+  /** Counts a close, and returns whether it was the session's last. An excess close is ignored. */
   public boolean close(ActorRef<SessionEvent> session) {
     Integer n = opens.get(session);
     if (n == null) {

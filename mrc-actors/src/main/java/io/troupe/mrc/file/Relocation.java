@@ -27,12 +27,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Moves a file's content from one OSD to another: the OSD that has it does that, and here it is
- * said where to, and noted when it is done. What an OSD tells by itself may be late, so that it is
- * asked whether it is still so.
+ * Drives the migration of a file's data between OSDs. The source OSD copies the data; this class
+ * chooses the target and records the result. An OSD's notification may be stale, so its status is
+ * queried again.
  */
 record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
-  /** What an OSD had is at another one, as it says. */
+  /** Handles an OSD's notification that its data has migrated. */
   CompletionStage<Result<Noted>> moved(OsdId from) {
     return file.describe()
         .thenCompose(
@@ -45,7 +45,7 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
                                 : failed(Errno.EAGAIN, "OSD " + from + " has not moved it")));
   }
 
-  /** Of a file that is gone any. */
+  /** Returns the location version, which is arbitrary for a deleted file. */
   private static int viewOf(Result<FileDescription> found) {
     return found instanceof Result.Ok<FileDescription>(FileDescription d)
         ? d.xlocs().map(XLocSet::version).orElse(0)
@@ -67,9 +67,10 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
   }
 
   /**
-   * Where the parts of a file are to be.
+   * The desired placement of a file's stripes.
    *
-   * @param only that has to go; empty: all that have not so many copies, or cannot stay
+   * @param only the OSD to vacate; if empty, all that have another replica count or cannot keep the
+   *     data
    */
   private record Goal(int copies, Optional<OsdId> only) {
     boolean isReached(DirectoryView view, OsdId osd) {
@@ -77,12 +78,12 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
     }
   }
 
-  /** Has the next part of the file moved that has not so many copies yet, or cannot stay. */
+  /** Migrates the next stripe that has another replica count or cannot stay where it is. */
   CompletionStage<Result<ReplicasStatus>> towards(int copies) {
     return towards(new Goal(copies, Optional.empty()));
   }
 
-  /** Has what a single OSD has of the file moved to another one. */
+  /** Migrates the file's data off an unreplicated OSD. */
   CompletionStage<Result<ReplicasStatus>> from(OsdId osd) {
     return towards(new Goal(1, Optional.of(osd)));
   }
@@ -146,7 +147,7 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
                 });
   }
 
-  /** Or the last one came to nothing, which who asks is to hear. */
+  /** Whether a migration has started, or the last one failed, which the requester must learn. */
   private static boolean isUnderWay(Result<MoveStatus> status) {
     return !(status instanceof Result.Ok<MoveStatus>(MoveStatus m)) || m.to().isPresent();
   }
@@ -155,7 +156,7 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
     return noted instanceof Result.Failed<Noted> f ? done(f.as()) : towards(goal);
   }
 
-  /** What the content takes at most; exactly where that matters. */
+  /** Returns an upper bound of the space needed, or the exact amount if no OSD has that much. */
   private CompletionStage<Long> room(OsdId from, ReplicaLocation now, int copies, long sizeBytes) {
     long most = sizeBytes / now.osds().size() + now.striping().objectSizeBytes();
     if (Candidates.of(registry.view(), copies).stream().anyMatch(c -> c.freeBytes() > most)) {
@@ -170,10 +171,11 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
   }
 
   /**
-   * Has it moved to one that has nothing of the file, nor sends its clients on since it had some.
+   * Starts a migration to an OSD that has neither data of the file nor a redirect from an earlier
+   * migration.
    *
-   * @param room that it needs
-   * @param refused those that have, or do not answer
+   * @param room the free space that the target needs
+   * @param refused candidates that were found unsuitable or did not reply
    */
   private CompletionStage<Result<MoveStatus>> begin(
       OsdId from,

@@ -25,16 +25,15 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The steps of a truncate: all OSDs say that they are there; the Volume notes new epoch and size
- * and that they have not cut yet; they cut, and the truncate has succeeded; the Volume takes the
- * note back. Each step may be repeated. While an OSD does not answer, or refuses since it is busy
- * or another is to serve, whoever waits is told EAGAIN, and asks again.
+ * The steps of a truncate, each idempotent. All OSDs are probed; the Volume commits the new epoch
+ * and size with a pending marker; the OSDs truncate; the Volume clears the marker. While an OSD is
+ * unreachable, busy or changing master, waiting clients get EAGAIN and retry.
  */
 record Truncation(FileId file, Peers peers, Duration timeout) {
-  /** No replica has an older one: a cut of it changes nothing. */
+  /** No replica has an older epoch, so a truncate with this one is a no-op. */
   private static final int NO_EPOCH = 0;
 
-  /** Two of them wait for OSDs, and the answer is to come within the whole time. */
+  /** Divides the timeout: two steps wait for OSDs, and the reply must come within the total. */
   private static final int STEPS = 3;
 
   /** The Volume on this node and the Replicas. A stage fails when no answer comes in time. */
@@ -65,12 +64,12 @@ record Truncation(FileId file, Peers peers, Duration timeout) {
   }
 
   /**
-   * Once the size is committed it has succeeded, even where an OSD does not cut for now: who asks
-   * has to hear so before he gives up; also of an earlier attempt, whose answer was lost with an
-   * OSD perhaps.
+   * Runs a truncate. It has succeeded once the size is committed, even if an OSD cannot truncate
+   * yet. The client must learn that before it times out, also for an earlier attempt whose reply
+   * was lost, perhaps through an OSD failure.
    */
   CompletionStage<Result<FileDescription>> begin(FileCommand.Truncate t) {
-    long holder = t.attempt().holder(); // who writes to it alone goes on so
+    long holder = t.attempt().holder(); // an exclusive writer keeps its delegation
     return this.<FileDescription>askVolume(
             r ->
                 holder == 0
@@ -105,9 +104,9 @@ record Truncation(FileId file, Peers peers, Duration timeout) {
   }
 
   /**
-   * Repeats a pending cut and clears it, before a new truncate inherits its size. The record may be
-   * stale: a crash of the MRC can lose the end of a cut, after which clients have written and
-   * synced behind it. Only a cut that an OSD refuses is known to be unfinished, and stays.
+   * Repeats a pending truncate and clears it, before a new one inherits its size. The marker may be
+   * stale: an MRC crash can lose its removal, after clients have written and synced beyond that
+   * size. Only a truncate that an OSD refuses is known to be unfinished, and stays pending.
    */
   private CompletionStage<Optional<Result.Failed<Done>>> settle(FileDescription d, PendingCut cut) {
     return cut(d, cut)
@@ -144,12 +143,12 @@ record Truncation(FileId file, Peers peers, Duration timeout) {
     return askVolume(r -> new VolumeCommand.Describe(file.inode(), r));
   }
 
-  /** Describes the file when no cut is pending. */
+  /** Completes any pending truncate, and then describes the file. */
   CompletionStage<Result<FileDescription>> finish() {
     return describe().thenCompose(this::orFinish);
   }
 
-  /** The same for nobody: a cut that fails is still to be done. */
+  /** Like {@link #finish()}, but with no client waiting: a failed truncate just stays pending. */
   CompletionStage<Result<FileDescription>> finishLater() {
     return describe().thenCompose(this::finishOrNot);
   }
@@ -168,7 +167,7 @@ record Truncation(FileId file, Peers peers, Duration timeout) {
     return CompletableFuture.completedFuture(described);
   }
 
-  /** Asks all OSDs; the first failure is the outcome. */
+  /** Sends the truncate to all OSDs, and returns the first failure. */
   private CompletionStage<Optional<Result.Failed<Done>>> cut(FileDescription d, PendingCut cut) {
     List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
     for (ReplicaLocation replica : d.xlocs().map(XLocSet::replicas).orElse(List.of())) {
@@ -200,14 +199,14 @@ record Truncation(FileId file, Peers peers, Duration timeout) {
             });
   }
 
-  /** One that is busy, or does not serve the content any more, has done nothing. */
+  /** Maps EBUSY to EAGAIN: an OSD that is busy or no longer serves the data has done nothing. */
   static <T> Result<T> orLater(Result<T> answer) {
     return answer instanceof Result.Failed<T>(Errno errno, String detail) && errno == Errno.EBUSY
         ? Result.failed(Errno.EAGAIN, detail)
         : answer;
   }
 
-  /** Nobody waits for the note to be taken back: to cut once more would change nothing. */
+  /** Clears the pending marker without waiting, since repeating the truncate is harmless. */
   private Result<FileDescription> finish(
       FileDescription d, PendingCut cut, Optional<Result.Failed<Done>> failure) {
     if (failure.isPresent()) {

@@ -1,4 +1,7 @@
-/** The File entity: the live side of one file. Start with {@link io.troupe.mrc.file.FileEntity}. */
+/**
+ * The File entity, which holds the runtime state of one file. Start with {@link
+ * io.troupe.mrc.file.FileEntity}.
+ */
 @NullMarked
 package io.troupe.mrc.file;
 

@@ -21,8 +21,8 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * Keeps the {@link Balance}s of a partition in step with its inodes, in the same batch. Those that
- * were there before the first quota are counted in the order of their numbers, some at a time.
+ * Updates a partition's {@link Balance}s in the same batch as its inodes. Inodes that predate the
+ * first quota are counted incrementally, in numeric order.
  */
 public final class Accounts {
   private final PartitionId partition;
@@ -66,7 +66,7 @@ public final class Accounts {
     return upTo().isPresent() && Long.compareUnsigned(inode, upTo.getAsLong()) <= 0;
   }
 
-  /** Counting begins with the first. */
+  /** Sets an account's limit. The first limit starts the accounting. */
   public void limit(Account account, Amount limit) {
     if (upTo().isEmpty()) {
       countedUpTo(0);
@@ -74,7 +74,7 @@ public final class Accounts {
     change(account, b -> b.limitedTo(limit));
   }
 
-  /** Counts so many more of the inodes that were there; whether all are. */
+  /** Counts more of the existing inodes, and returns whether all are counted. */
   public boolean countMore(int most) {
     if (upTo().orElse(QuotaRecords.ALL_COUNTED) == QuotaRecords.ALL_COUNTED) {
       return true;
@@ -104,7 +104,9 @@ public final class Accounts {
 
   // ---- inodes and vouchers
 
-  /** Of an inode that {@link #counts}. Vouchers end where they are used up, and with a truncate. */
+  /**
+   * Accounts for a change to a counted inode. Vouchers end when they are used up, and on truncate.
+   */
   void changed(long inode, Optional<Attributes> before, Optional<Attributes> after) {
     if (before.isPresent() && after.isPresent() && countAlike(before.get(), after.get())) {
       return;
@@ -148,14 +150,14 @@ public final class Accounts {
     }
   }
 
-  /** Notes the accounts that lack room for an amount which is about to be taken regardless. */
+  /** Records the accounts that an unconditional charge is about to put over their quota. */
   void overdraw(List<Account> accounts, Amount wanted) {
     accounts.stream()
         .filter(account -> !records.balance(account).lack(partition.number() == 0, wanted).isNone())
         .forEach(overdrawn::add);
   }
 
-  /** The accounts that took more than they had room for here, since the previous call. */
+  /** Returns the accounts that have exceeded their local quota since the previous call. */
   public List<Account> takeOverdrawn() {
     List<Account> found = List.copyOf(overdrawn);
     overdrawn.clear();
@@ -174,13 +176,13 @@ public final class Accounts {
     return vouchers.stream().mapToLong(v -> v.reachBytes() - chargedBytes).reduce(0, Math::max);
   }
 
-  /** How far room is taken for a file. */
+  /** Returns the file length up to which quota is charged or reserved. */
   long reach(Attributes file) {
     long charged = records.chargedBytes(file);
     return charged + beyond(charged, records.vouchers(file.inode()));
   }
 
-  /** Charges a file that {@link #counts} for this length, until it is truncated or deleted. */
+  /** Charges a counted file for this length, until it is truncated or deleted. */
   void preallocate(Attributes file, long lengthBytes) {
     long charged = records.chargedBytes(file);
     if (lengthBytes > charged) {
@@ -194,7 +196,7 @@ public final class Accounts {
     }
   }
 
-  /** A file that {@link #counts} has these from now on, as far as they reach beyond it. */
+  /** Replaces a counted file's vouchers, dropping those that do not extend beyond its size. */
   void vouch(Attributes file, List<QuotaRecords.Vouched> vouchers) {
     List<QuotaRecords.Vouched> had = records.vouchers(file.inode());
     List<QuotaRecords.Vouched> now =
@@ -236,9 +238,9 @@ public final class Accounts {
     overlay.put(Table.QUOTA, records.loanKey(account, to), QuotaRecords.encode(loan));
   }
 
-  // ---- whether there is room
+  // ---- quota checks
 
-  /** The refusal, where one of these has not so much more in this partition. */
+  /** Returns an error if any of the accounts lacks that much quota in this partition. */
   Optional<Result.Failed<Done>> refusal(List<Account> accounts, Amount wanted) {
     if (upTo().isEmpty()) {
       return Optional.empty();
@@ -257,14 +259,14 @@ public final class Accounts {
     return Optional.empty();
   }
 
-  /** The same for a file that is to be so long. */
+  /** Returns an error if the file's accounts lack the quota for it to grow to this size. */
   Optional<Result.Failed<Done>> refusalToReach(Attributes file, long sizeBytes) {
     return upTo().isEmpty()
         ? Optional.empty()
         : refusal(Account.of(file), Amount.ofBytes(Math.max(0, sizeBytes - reach(file))));
   }
 
-  /** The least that any of a file's accounts has left here. */
+  /** Returns the smallest remaining local quota among a file's accounts. */
   long roomBytes(Attributes file) {
     return Account.of(file).stream()
         .map(records::balance)
@@ -274,17 +276,17 @@ public final class Accounts {
         .orElse(Long.MAX_VALUE);
   }
 
-  /** How a lack is told from now on, EDQUOT being final. */
+  /** Sets the error code for a shortfall. EDQUOT is final. */
   public void refuseWith(Function<Account, Errno> errno) {
     refusals = errno;
   }
 
-  /** Whether the last refusal is not final, because other partitions may still lend room. */
+  /** Whether the last refusal is not final, because other partitions may still lend quota. */
   boolean mayFindRoom() {
     return lack.filter(l -> refusals.apply(l.account()) == Errno.EAGAIN).isPresent();
   }
 
-  /** What was refused last, which is forgotten then. */
+  /** Returns and clears the shortfall behind the last refusal. */
   public Optional<Lack> takeLack() {
     Optional<Lack> found = lack;
     lack = Optional.empty();

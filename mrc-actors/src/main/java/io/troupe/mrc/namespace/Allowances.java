@@ -24,7 +24,7 @@ public final class Allowances {
   /** A holder returns an allowance after a second, unless the holder is dead or cut off. */
   private static final Duration FORGOTTEN = Duration.ofMinutes(10);
 
-  /** An allowance takes at most this part of the remaining room. */
+  /** An allowance takes at most the remaining quota divided by this. */
   private static final int PART = 4;
 
   private static final Amount MOST = new Amount(64 << 20, 4_096);

@@ -8,13 +8,12 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Where directories lie to each other, as far as one partition can tell. */
+/** Checks, within one partition's records, that moving a directory creates no cycle. */
 record Ancestry(Tree tree) {
   /**
-   * What speaks against moving a directory from one to another: EINVAL where it would become its
-   * own descendant. The way up to the root may lead through other partitions. What lies there does
-   * not matter as soon as both directories are known to have an ancestor in common that is not
-   * below the one that moves; else EXDEV.
+   * Validates a directory move; EINVAL if the directory would become its own descendant. The path
+   * to the root may cross other partitions. That is irrelevant if both parents have a known common
+   * ancestor that is not below the moved directory; otherwise the result is EXDEV.
    */
   Optional<Errno> flawOfMove(long moved, long parent, long newParent) {
     Set<Long> above = new HashSet<>();
@@ -24,7 +23,8 @@ record Ancestry(Tree tree) {
         return Optional.of(Errno.EINVAL);
       }
       if (tree.isHeld(at)) {
-        return Optional.of(Errno.EBUSY); // It moves itself: what is below it must stay the same.
+        // This ancestor is being moved: its subtree must not change.
+        return Optional.of(Errno.EBUSY);
       }
       above.add(at);
       at = tree.inode(at).orElseThrow().parent();
@@ -47,8 +47,8 @@ record Ancestry(Tree tree) {
   }
 
   /**
-   * Goes from a directory towards the root, for a transaction that moves the one looked for; empty
-   * where one is gone.
+   * Walks from a directory towards the root, for a transaction that moves the target. Returns empty
+   * if a directory on the path no longer exists.
    */
   Optional<Climbed> climb(TransactionId id, long directory, long lookedFor) {
     long at = directory;

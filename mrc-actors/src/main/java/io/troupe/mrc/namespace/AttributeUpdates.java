@@ -8,9 +8,9 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributeRules;
 
-/** What chmod, chown and utimens change. */
+/** Applies chmod, chown and utimens to an inode. */
 record AttributeUpdates(TreeChange tree, FileTime now) {
-  /** As of volumes. */
+  /** The same limit as for volumes. */
   private static final int MAX_REPLICAS = 7;
 
   Result<Attributes> setAttributes(long inode, AttributeChange change) {
@@ -37,7 +37,7 @@ record AttributeUpdates(TreeChange tree, FileTime now) {
         change.newFileReplicas() == 0
             ? changed
             : changed.withNewFileReplicas(change.newFileReplicas()));
-    if (change.ctime().isEmpty()) { // else it was only read
+    if (change.ctime().isEmpty()) { // otherwise the file was only read
       tree.effects().status(inode);
     }
     return Result.ok(next);

@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The latest entries of a partition, in {@link Table#AUDIT} under their numbers, written with the
- * changes that they tell of. Number 0 has the next one (i64). Big endian; texts and names with
- * their length (u16):
+ * A partition's latest audit entries, stored by sequence number in {@link Table#AUDIT} and
+ * committed with the changes that they describe. Key 0 holds the next number (i64). Values are big
+ * endian, and strings and names have a length prefix (u16):
  *
  * <pre>
  *   | format (u8) | seconds (i64) | nanos (i32) | client | uid, or -1 (i32) | action (u8) | errno (i16) |
@@ -24,7 +24,7 @@ import java.util.OptionalInt;
  * </pre>
  */
 final class AuditLog {
-  /** Some 80 MB. */
+  /** About 80 MB. */
   static final long KEPT = 1_000_000;
 
   private static final byte FORMAT = 1;
@@ -91,7 +91,7 @@ final class AuditLog {
     return Arrays.copyOf(out.array(), out.position());
   }
 
-  /** What is refused may be of any length. */
+  /** Truncates the name, since that of a refused request may have any length. */
   private static void put(ByteBuffer out, Name name) {
     int length = Math.min(name.length(), Name.MAX_BYTES);
     out.putShort((short) length).put(name.bytes(), 0, length);

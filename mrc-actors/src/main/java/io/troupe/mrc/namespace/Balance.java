@@ -3,28 +3,28 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.quota.Amount;
 
 /**
- * One account in one partition. The first partition has the limit to spend, and lends to the
- * others; what has gone to and fro only grows, so that a message may be lost or come twice.
+ * One quota account in one partition. The first partition owns the limit and lends to the others.
+ * The transfer totals only grow, so lost and duplicated messages are harmless.
  *
- * @param vouched what vouchers cover beyond the ends of their files, and what allowances have left
- * @param received from other partitions, ever
- * @param given to them
+ * @param vouched the quota in vouchers beyond their files' sizes, and in unused allowances
+ * @param received the cumulative quota received from other partitions
+ * @param given the cumulative quota given to other partitions
  */
 public record Balance(Amount limit, Amount used, Amount vouched, Amount received, Amount given) {
   static final Balance NONE =
       new Balance(Amount.NONE, Amount.NONE, Amount.NONE, Amount.NONE, Amount.NONE);
 
-  /** Of what is limited. */
+  /** Returns the used and reserved quota, for the resources that have a limit. */
   public Amount taken() {
     return used.plus(vouched).within(limit);
   }
 
-  /** What is left of that; negative where more is taken than there is. */
+  /** Returns the remaining quota, which is negative if the account is overdrawn. */
   public Amount room(boolean isFirst) {
     return (isFirst ? limit : Amount.NONE).plus(received).minus(given).within(limit).minus(taken());
   }
 
-  /** What is missing for so much more. */
+  /** Returns the quota that is missing to charge this amount. */
   Amount lack(boolean isFirst, Amount wanted) {
     return wanted.minus(room(isFirst)).within(wanted).within(limit).atLeast(Amount.NONE);
   }

@@ -23,7 +23,10 @@ import org.apache.pekko.actor.typed.ActorRef;
  * and its audit entry are committed together.
  */
 final class ChangePipeline {
-  /** An older time of call goes into the entry's detail, so that no client can backdate entries. */
+  /**
+   * An older call time is logged only in the entry's detail, so that no client can backdate
+   * entries.
+   */
   private static final Duration AUDIT_DELAY = Duration.ofSeconds(10);
 
   /** A change in its direct form, and its outcome. */
@@ -40,7 +43,7 @@ final class ChangePipeline {
   private final Allowances.Spending spending;
 
   /**
-   * For one batch; {@link #flush} ends it.
+   * Creates the pipeline for one batch, which ends with {@link #flush}.
    *
    * @param auditedClient the client's name, if the volume has an audit log
    */
@@ -100,7 +103,7 @@ final class ChangePipeline {
     return new Step(change, result);
   }
 
-  /** A change that is not attempted. Only an authorized client learns why. */
+  /** Refuses a change without attempting it. Only an authorized client learns the reason. */
   Step refuse(Deferred.Mutation deferred, Errno errno, String detail) {
     VolumeCommand.Change asked = deferred.asChange(unanswered);
     return new Step(

@@ -6,8 +6,8 @@ import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.QuotaScope;
 import java.util.Optional;
 
-/** The quota stage of a change: takes the room from an allowance, or checks that there is room. */
+/** The quota stage of a change: draws on an allowance, or checks the remaining quota. */
 interface Charge {
-  /** Empty if the change may take so much more. */
+  /** Returns an error unless the change may consume this amount. */
   Optional<Result.Failed<Done>> refusal(QuotaScope scope, Amount wanted);
 }

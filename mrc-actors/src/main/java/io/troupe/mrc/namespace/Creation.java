@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * New names: of new inodes, and further ones of those that are there.
+ * Implements create, mknod, mkdir, symlink and link.
  *
  * @param reserved the number of the new inode, if a mount has chosen it
  */
@@ -93,13 +93,14 @@ record Creation(
       return Result.failed(Errno.EINVAL, "mknod makes no " + type);
     }
     if (name.equals(Name.NONE)) {
-      return Result.failed(Errno.EINVAL); // nobody would have it open
+      // an unnamed file must be open, and mknod does not open it
+      return Result.failed(Errno.EINVAL);
     }
     int known = mode & (FileType.MASK | FileType.PERMISSION_MASK);
     return make(parent, name, known, rdev, caller, Optional.empty()).map(InodeRecord::attributes);
   }
 
-  /** EXDEV where the directory is to be made in another partition. */
+  /** Fails with EXDEV if the directory is placed in another partition. */
   Result<Attributes> makeDirectory(long parent, Name name, int mode, Caller caller) {
     return make(
             parent,
@@ -134,7 +135,7 @@ record Creation(
     boolean isDirectory = type == FileType.DIRECTORY;
     Optional<byte[]> inherited =
         type == FileType.SYMLINK ? Optional.empty() : tree.xattr(parent, Acl.DEFAULT);
-    // One that is made elsewhere could not have its parent's default ACL.
+    // A directory created in another partition could not inherit the default ACL.
     if (isDirectory
         && inherited.isEmpty()
         && directories.place(directory.depth(), parent, name) != tree.partition.number()) {
@@ -194,7 +195,7 @@ record Creation(
     return Result.ok(made);
   }
 
-  /** Numbers for inodes that a holder makes by itself. */
+  /** Reserves numbers and OSDs for inodes that a holder creates locally. */
   Result<Reserved> reserve(int count) {
     Optional<Head> head = tree.head().filter(h -> !h.removing());
     if (head.isEmpty()) {
@@ -213,7 +214,7 @@ record Creation(
     return Result.ok(new Reserved(first, places, now));
   }
 
-  /** The directory, if something can be made there. */
+  /** Returns the directory if inodes can be created in it. */
   private Result<InodeRecord> takingDirectory(long parent) {
     Result<InodeRecord> directory = Namespace.directory(tree, parent);
     return directory instanceof Result.Ok<InodeRecord> && !tree.takesNames()
@@ -221,7 +222,7 @@ record Creation(
         : directory;
   }
 
-  /** The directory, if the name is valid and free in it. */
+  /** Returns the directory if the name is valid and unused in it. */
   private Result<InodeRecord> freeName(long parent, Name name) {
     Result<InodeRecord> directory = Namespace.directory(tree, parent);
     if (directory instanceof Result.Ok<InodeRecord>) {
@@ -250,7 +251,7 @@ record Creation(
     return directory;
   }
 
-  /** Why something can have no further name. */
+  /** Returns the error if the inode cannot get another hard link. */
   static Optional<Errno> flawOfLinked(Tree tree, InodeRecord r) {
     if (r.isDirectory()) {
       return Optional.of(Errno.EPERM);
@@ -264,9 +265,9 @@ record Creation(
   }
 
   /**
-   * One more name, perhaps the first.
+   * Adds a link, which may be the inode's first.
    *
-   * @param directory that has it; 0 where that is not known
+   * @param directory the directory of the new entry; 0 if unknown
    * @param trees the subtrees of that directory
    */
   static InodeRecord addLink(
@@ -283,7 +284,7 @@ record Creation(
     return linked;
   }
 
-  /** EXDEV where all is well here, and another partition has the inode. */
+  /** Fails with EXDEV if the local checks pass and the inode is in another partition. */
   Result<Attributes> link(long inode, long newParent, Name newName) {
     if (!tree.isHere(inode)
         && freeName(newParent, newName) instanceof Result.Failed<InodeRecord> f) {

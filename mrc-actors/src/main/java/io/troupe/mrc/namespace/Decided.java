@@ -2,12 +2,12 @@ package io.troupe.mrc.namespace;
 
 import io.troupe.actors.across.TransactionId;
 
-/** What became of the wish to decide a transaction. */
+/** The result of trying to record a transaction's commit decision. */
 public sealed interface Decided {
-  /** It is carried out, and answered like that. */
+  /** The transaction is committed with this reply. */
   record Now(Outcome.Value answer) implements Decided {}
 
-  /** It is not: what its client wants was carried out by another attempt, with that answer. */
+  /** The transaction is not committed: another attempt has applied the change, with this reply. */
   record Before(Outcome.Value answer) implements Decided {}
 
   /** Another transaction has to end first. */

@@ -5,20 +5,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A transaction is carried out, the value of {@link Table#DECISION}. It stays until all that take
- * part have done their shares.
+ * A transaction's commit record, the value of {@link Table#DECISION}. It is kept until all
+ * participants have applied their operations.
  *
  * <pre>
- *   | format (u8) | stakes (u16) | each: partition (u16), ticket (i64) |
+ * | format (u8) | participants (u16) | each: partition (u16), ticket (i64) |
  * </pre>
  */
 public record Decision(List<Stake> stakes) {
   private static final byte FORMAT = 1;
 
   /**
-   * One promise that is to be kept.
+   * A participant whose prepared operations are committed.
    *
-   * @param ticket its name, see {@link io.troupe.actors.across.Vote.Ready}
+   * @param ticket identifies the prepare, see {@link io.troupe.actors.across.Vote.Ready}
    */
   public record Stake(int partition, long ticket) {}
 
@@ -26,7 +26,7 @@ public record Decision(List<Stake> stakes) {
     stakes = List.copyOf(stakes);
   }
 
-  /** Whether it is about that promise. */
+  /** Whether the decision covers the prepare with this ticket. */
   public boolean keeps(long ticket) {
     return stakes.stream().anyMatch(s -> s.ticket() == ticket);
   }

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/** What one operation has changed, for who holds it and who watches it. */
+/** Collects what one operation reads and changes, for delegation recalls and the change feed. */
 final class Effects {
   private final List<Long> subjects = new ArrayList<>();
 
-  /** Made when the operation has ended, and all its inodes are there. */
+  /** Evaluated at the end of the operation, when all its inodes exist. */
   private final List<BiFunction<Tree, FileTime, Notice>> notices = new ArrayList<>();
 
   private final List<Long> looks = new ArrayList<>();
@@ -22,7 +22,7 @@ final class Effects {
     looks.add(inode);
   }
 
-  /** The inodes that were read since this was last asked. */
+  /** Returns the inodes read since the previous call. */
   List<Long> takeLooks() {
     List<Long> all = List.copyOf(looks);
     looks.clear();
@@ -55,13 +55,13 @@ final class Effects {
     notices.add((tree, now) -> new Notice.Status(now, inode));
   }
 
-  /** What was done so far was done at that time. */
+  /** Appends the collected notices to the feed with this timestamp. */
   void announce(Tree tree, FileTime at, Feed feed) {
     notices.forEach(notice -> feed.add(() -> notice.apply(tree, at)));
     notices.clear();
   }
 
-  /** Ends the operation; returns its {@link Subjects}. */
+  /** Ends the operation, and returns the changed cache keys (see {@link Subjects}). */
   List<Long> end(Tree tree, FileTime now, Feed feed) {
     announce(tree, now, feed);
     List<Long> all = List.copyOf(subjects);

@@ -11,15 +11,15 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The latest notices of a partition, in {@link Table#FEED} under their numbers, written with the
- * changes that they tell of. Where nobody watches there is none, and a change costs one look.
- * Number 0 has the {@link FeedCodec.Span}.
+ * A partition's latest change notices, stored by sequence number in {@link Table#FEED} and
+ * committed with their changes. Without watchers there is no feed, and a change costs one read. Key
+ * 0 holds the {@link FeedCodec.Span}.
  */
 final class Feed {
-  /** Some 15 MB. */
+  /** About 15 MB. */
   static final long KEPT = 250_000;
 
-  /** Without a question, after which nobody is taken to watch any more. */
+  /** The feed counts as unwatched after this time without a poll. */
   static final long KEPT_SECONDS = Duration.ofDays(7).toSeconds();
 
   private static final long NOTE_SECONDS = Duration.ofHours(1).toSeconds();
@@ -58,7 +58,7 @@ final class Feed {
     known = Optional.of(span);
   }
 
-  /** Two old ones go for each, so that a feed which nobody reads goes with time. */
+  /** Appends a notice and deletes up to two expired ones, so that an unwatched feed drains away. */
   void add(Supplier<Notice> notice) {
     if (span().isEmpty()) {
       return;
@@ -83,12 +83,12 @@ final class Feed {
   }
 
   /**
-   * Somebody watches.
+   * Returns a page of notices, and marks the feed as watched.
    *
-   * @param from 0 for what comes from now on
+   * @param from the first sequence number; 0 for future notices only
    */
   Notices watch(long from) {
-    // Numbers begin with the time, so that those of an earlier feed are too old for this one.
+    // Numbers are seeded from the time, so those of an earlier feed count as expired.
     long begin = Math.max(1, now.seconds()) << 24;
     FeedCodec.Span s = span().orElse(new FeedCodec.Span(begin, begin, begin, now.seconds()));
     if (span().isEmpty() || now.seconds() - s.askedSecond() > NOTE_SECONDS) {

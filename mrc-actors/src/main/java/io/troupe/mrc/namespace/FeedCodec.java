@@ -7,13 +7,13 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Values of {@link Table#FEED}, big endian. Another form would get another first byte.
+ * Encodes the values of {@link Table#FEED}, big endian. A new layout needs a new first byte.
  *
  * <pre>
- *   span      | 1 | oldest (8) | first (8) | next (8) | asked, seconds (8) |
- *   entry     | 2 | seconds (8) | nanos (4) | directory (8) | from (8) | to (8) | flags (1) | name |
- *   content   | 3 | seconds (8) | nanos (4) | inode (8) |
- *   status    | 4 | seconds (8) | nanos (4) | inode (8) |
+ * span    | 1 | oldest (8) | first (8) | next (8) | last poll, seconds (8) |
+ * entry   | 2 | seconds (8) | nanos (4) | directory (8) | from (8) | to (8) | flags (1) | name |
+ * content | 3 | seconds (8) | nanos (4) | inode (8) |
+ * status  | 4 | seconds (8) | nanos (4) | inode (8) |
  * </pre>
  */
 final class FeedCodec {
@@ -25,10 +25,10 @@ final class FeedCodec {
   private static final int DIRECTORY = 2;
 
   /**
-   * Which notices there are.
+   * The range of stored notices.
    *
-   * @param oldest those from here to the first are still to be deleted
-   * @param askedSecond when somebody has watched, within an hour
+   * @param oldest the start of the expired notices that have yet to be deleted
+   * @param askedSecond the time of the last poll, accurate to an hour
    */
   record Span(long oldest, long first, long next, long askedSecond) {}
 

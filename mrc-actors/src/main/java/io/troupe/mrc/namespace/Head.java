@@ -5,19 +5,19 @@ import io.troupe.actors.volume.VolumePolicy;
 import java.nio.ByteBuffer;
 
 /**
- * The head of a partition, the value of {@link Table#HEAD}.
+ * A partition's header, the value of {@link Table#HEAD}.
  *
  * <pre>
  *   | format (u8) | object size (i32) | width (u16) | root mode, uid, gid (i32 each) |
  *   | next serial (i64) | inodes (i64) | used bytes (i64) | removing (u8) |
  * </pre>
  *
- * <p>Format 2 differs in that acknowledged changes may be lost with the power.
+ * <p>Format 2 has the same layout, and means that a power failure may lose acknowledged changes.
  *
- * @param nextSerial lower 48 bits of the next inode number; numbers are never used again
- * @param usedBytes sum of the files' sizes
- * @param removing the volume is being removed
- * @param mayLose the next serial may be that of a file which was lost with the power
+ * @param nextSerial lower 48 bits of the next inode number; numbers are never reused
+ * @param usedBytes sum of the file sizes
+ * @param removing whether the volume is being removed
+ * @param mayLose whether the next serial may belong to a file that was lost in a power failure
  */
 record Head(
     VolumePolicy policy,

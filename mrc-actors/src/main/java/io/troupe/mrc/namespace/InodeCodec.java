@@ -9,20 +9,19 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * The value of {@link Table#INODE}, big endian.
+ * Encodes the value of {@link Table#INODE}, big endian.
  *
  * <pre>
- *   | format (u8) | flags (u8) | mode nlink uid gid rdev (i32 each) | size (i64) | truncate epoch (i32) |
- *   | atime, mtime, ctime: seconds (i64), nanos (i32) each | parent (i64) |
- *   | size of the pending cut (i64), if the file has grown since: flag 8 |
- *   | btime: seconds (i64), nanos (i32), of what no earlier version has made: flag 16 |
- *   | replicas of new files (u8), of a directory that says so: flag 32 |
- *   | trees (u8), each (i64), of what lies in any: flag 64 |
- *   | symlink: target, to the end | regular file: xloc set, see XLocCodec |
+ * | format (u8) | flags (u8) | mode nlink uid gid rdev (i32 each) | size (i64) | truncate epoch (i32) |
+ * | atime, mtime, ctime: seconds (i64), nanos (i32) each | parent (i64) |
+ * | flag 8: size of the pending truncate (i64), if the file has grown since |
+ * | flag 16: btime: seconds (i64), nanos (i32); absent in older inodes |
+ * | flag 32: a directory's replica count for new files (u8) |
+ * | flag 64: number of enclosing subtrees (u8), then each (i64) |
+ * | symlink: target, to the end | regular file: xloc set, see XLocCodec |
  * </pre>
  *
- * Flags: 1 truncate pending, 2 has an xloc set, 4 has a target, 8 the cut is not at the file's
- * size, 16 has a btime, 32 says how many replicas new files have, 64 lies in trees.
+ * Other flags: 1 truncate pending, 2 has an xloc set, 4 has a target.
  */
 final class InodeCodec {
   private static final byte FORMAT = 1;
@@ -89,7 +88,7 @@ final class InodeCodec {
     }
     int flags = in.get();
     if ((flags & ~KNOWN) != 0) {
-      // Each says what follows: without that the rest would be taken for something else.
+      // Flags determine the layout, so ignoring one would misparse the rest.
       throw new IllegalStateException(
           "inode %d has the flags %x, of which this version knows %x"
               .formatted(inode, flags & 0xff, KNOWN));

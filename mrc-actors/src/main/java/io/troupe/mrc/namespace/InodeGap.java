@@ -10,7 +10,7 @@ public final class InodeGap {
 
   private InodeGap() {}
 
-  /** Returns a value of {@link Table#HEAD} whose next inode number lies behind the gap. */
+  /** Returns a value of {@link Table#HEAD} whose next inode number follows the gap. */
   public static byte[] skip(byte[] stored) {
     Head head = Head.decode(stored);
     return head.serialsPassed(SERIALS, head.mayLose()).encode();

@@ -13,13 +13,13 @@ import java.util.OptionalLong;
 /**
  * An inode as it is stored.
  *
- * @param parent the directory that has it. Of a file with several names the sum of theirs, so that
- *     the one which is left is known; 0 where that is not
- * @param pendingCut the size of a truncate that some OSDs may not have carried out
- * @param xlocs of a regular file
- * @param target of a symlink
- * @param newFileReplicas of a directory: on how many OSDs files are kept that are made in it, and
- *     in directories that are; 0: as the volume has it
+ * @param parent the parent directory, or 0 if unknown. With several hard links it is the sum of
+ *     their directories, which yields the last remaining one
+ * @param pendingCut the size of a truncate that some OSDs may not have applied
+ * @param xlocs a regular file's data locations
+ * @param target a symlink's target
+ * @param newFileReplicas a directory's replica count for new files, which new subdirectories
+ *     inherit; 0 for the volume's default
  */
 record InodeRecord(
     Attributes attributes,
@@ -28,7 +28,7 @@ record InodeRecord(
     Optional<XLocSet> xlocs,
     Optional<byte[]> target,
     int newFileReplicas) {
-  /** One that says nothing of new files. */
+  /** Creates a record without a replica count for new files. */
   InodeRecord(
       Attributes attributes,
       long parent,
@@ -46,12 +46,12 @@ record InodeRecord(
     return new InodeRecord(attributes, newParent, pendingCut, xlocs, target, newFileReplicas);
   }
 
-  /** One of its names has come, gone or moved; 0 stands for no directory. */
+  /** Updates the parent after a link was added, removed or moved; 0 stands for no directory. */
   InodeRecord renamed(long from, long to) {
     return parent == 0 ? this : inDirectory(parent - from + to);
   }
 
-  /** 0 where it is not known, or there are several. */
+  /** Returns the parent, or 0 if it is unknown or there are several links. */
   long onlyDirectory() {
     return isDirectory() || attributes.nlink() <= 1 ? parent : 0;
   }
@@ -68,17 +68,17 @@ record InodeRecord(
     return new InodeRecord(attributes, parent, pendingCut, Optional.of(now), target);
   }
 
-  /** Something about the inode itself has changed, perhaps its number of names. */
+  /** Returns the inode with a new ctime and an adjusted link count. */
   InodeRecord linked(int change, FileTime now) {
     return with(AttributeRules.linked(attributes, change, now));
   }
 
-  /** A directory whose entries have changed. */
+  /** Returns this directory after a change to its entries. */
   InodeRecord touched(int linkChange, FileTime now) {
     return with(AttributeRules.touched(attributes, linkChange, now));
   }
 
-  /** How deep a directory lies: 0 for the root, 1 for those in it, 2 for all others. */
+  /** Returns a directory's depth: 0 for the root, 1 for its children, 2 for all others. */
   int depth() {
     return attributes.inode() == FileId.ROOT_INODE ? 0 : parent == FileId.ROOT_INODE ? 1 : 2;
   }

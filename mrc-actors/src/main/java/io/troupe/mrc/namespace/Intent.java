@@ -9,15 +9,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a partition has promised to a transaction, the value of {@link Table#INTENT}.
+ * A participant's prepare record, the value of {@link Table#INTENT}.
  *
  * <pre>
- *   | format (u8) | ticket (i64) | made inode (i64) | shares (u8) | each: kind (u8), fields |
- *   | where any is known, for each share: the directory that gets or loses the name, or 0 (i64) |
- *   | then, for each link and unlink: its directory's subtrees (i8, -1 if unknown), each (i64) |
+ * | format (u8) | ticket (i64) | created inode (i64) | operations (u8) | each: kind (u8), fields |
+ * | if any is known, per operation: the directory that gains or loses the name, or 0 (i64) |
+ * | then, per link and unlink: its directory's subtrees (i8, -1 if unknown), each (i64) |
  * </pre>
  *
- * @param made the directory that was made for the transaction; 0 where none was
+ * @param made the directory created for the transaction; 0 if none
  */
 record Intent(long ticket, long made, List<Share> shares) {
   private static final byte FORMAT = 1;
@@ -30,7 +30,7 @@ record Intent(long ticket, long made, List<Share> shares) {
   private static final byte REMOVE_DIRECTORY = 5;
   private static final byte MOVE = 6;
 
-  /** {@link #MAKE} of a directory that says how many replicas new files have. */
+  /** Like {@link #MAKE}, with a replica count for new files. */
   private static final byte MAKE_WITH_REPLICAS = 7;
 
   Intent {
@@ -42,7 +42,7 @@ record Intent(long ticket, long made, List<Share> shares) {
     out.put(FORMAT).putLong(ticket).putLong(made).put((byte) shares.size());
     shares.forEach(s -> encode(s, out));
     if (shares.stream().anyMatch(s -> directoryOf(s) != 0)) {
-      shares.forEach(s -> out.putLong(directoryOf(s))); // earlier versions do not read so far
+      shares.forEach(s -> out.putLong(directoryOf(s))); // older versions ignore this suffix
       shares.forEach(s -> encodeTrees(s, out));
     }
     byte[] value = new byte[out.position()];

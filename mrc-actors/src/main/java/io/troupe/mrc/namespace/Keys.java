@@ -9,20 +9,21 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * Keys of all tables, big endian.
+ * Builds the keys of all tables, big endian.
  *
  * <pre>
- *   INODE, ORPHAN, HANDED, GARBAGE   | volume uuid (16) | inode (8) |
- *   DENTRY                           | volume uuid (16) | directory inode (8) | cookie (8) |
- *   XATTR                            | volume uuid (16) | inode (8) | name (1..255) |
- *   OUTCOME                          | volume uuid (16) | partition (2) | client (16) | place (2) |
- *   HOLD                             | volume uuid (16) | inode (8) | name (0..255) |
- *   INTENT, DECISION                 | volume uuid (16) | partition (2) | since (8) | coordinator (2) | nonce (8) |
- *   HOLDER, FEED, AUDIT              | volume uuid (16) | partition (2) | holder or number (8) |
- *   HEAD                             | volume uuid (16) | partition (2) |
+ * INODE, ORPHAN,
+ * HANDED, GARBAGE     | volume uuid (16) | inode (8) |
+ * DENTRY              | volume uuid (16) | directory inode (8) | cookie (8) |
+ * XATTR               | volume uuid (16) | inode (8) | name (1..255) |
+ * OUTCOME             | volume uuid (16) | partition (2) | client (16) | slot (2) |
+ * HOLD                | volume uuid (16) | inode (8) | name (0..255) |
+ * INTENT, DECISION    | volume uuid (16) | partition (2) | start (8) | coordinator (2) | nonce (8) |
+ * HOLDER, FEED, AUDIT | volume uuid (16) | partition (2) | holder or number (8) |
+ * HEAD                | volume uuid (16) | partition (2) |
  * </pre>
  *
- * An inode number begins with its partition, so that a partition's records lie together.
+ * An inode number begins with its partition number, so a partition's records are contiguous.
  */
 final class Keys {
   private static final int VOLUME_BYTES = 16;
@@ -55,7 +56,7 @@ final class Keys {
     return start(2).putShort((short) partition.number()).array();
   }
 
-  /** With room for so many bytes behind the partition. */
+  /** Returns a buffer with the partition's prefix and space for that many more bytes. */
   ByteBuffer within(PartitionId partition, int more) {
     return start(2 + more).putShort((short) partition.number());
   }
@@ -100,7 +101,7 @@ final class Keys {
     return inode((long) partition.number() << PartitionId.INODE_BITS);
   }
 
-  /** The first key behind the partition's. */
+  /** Returns the exclusive upper bound of the partition's keys. */
   byte[] endOf(PartitionId partition) {
     return partition.number() == 0xffff
         ? successor(start(0).array())
@@ -119,7 +120,7 @@ final class Keys {
     return Name.of(Arrays.copyOfRange(xattrKey, VOLUME_BYTES + 8, xattrKey.length));
   }
 
-  /** The smallest key that is greater. */
+  /** Returns the smallest key that is greater than this one. */
   static byte[] after(byte[] key) {
     return Arrays.copyOf(key, key.length + 1);
   }

@@ -4,8 +4,9 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 
 /**
- * Why a change was refused with EDQUOT.
+ * The reason for which a change was refused with EDQUOT.
  *
- * @param needed what the partition would take with it; 0 of what there is enough of
+ * @param needed the partition's total consumption including the change; 0 for a resource that is
+ *     not exhausted
  */
 public record Lack(Account account, Amount needed) {}

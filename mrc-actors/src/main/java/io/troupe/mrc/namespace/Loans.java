@@ -7,9 +7,9 @@ import io.troupe.actors.quota.Returned;
 import io.troupe.actors.volume.VolumeCommand;
 
 /**
- * Room on its way between the first partition and the others. Who gives notes that first, durably;
- * who gets it learns the sum of all that ever came. So no more is there than the limit, whatever is
- * lost or repeated.
+ * Records quota transfers between the first partition and the others. The sender commits a transfer
+ * first, and the receiver learns the cumulative total. Lost or repeated messages therefore never
+ * create quota beyond the limit.
  */
 public final class Loans {
   /** Lent beyond what is needed, so that a partition need not ask for each file. */
@@ -24,9 +24,9 @@ public final class Loans {
   // ---- in the first partition
 
   /**
-   * Lends what another one lacks, if there is so much.
+   * Lends another partition the quota that it lacks, if available.
    *
-   * @param spareParts it gets this part of the rest, too; 0 for none
+   * @param spareParts the borrower also gets the remainder divided by this; 0 for no surplus
    */
   public Lent lend(VolumeCommand.Borrow c, int spareParts) {
     QuotaRecords.Loan loan = returned(c.account(), c.partition(), c.returned());
@@ -49,8 +49,8 @@ public final class Loans {
   }
 
   /**
-   * Takes back what another one has to spare. What that has taken beyond its loan, by files from
-   * before the limit, is lent whatever is left.
+   * Takes back another partition's unused quota. Usage beyond its loan, from files that predate the
+   * limit, is booked as a loan regardless of the remaining quota.
    */
   public void collected(Account account, int from, Returned answer) {
     QuotaRecords.Loan loan = returned(account, from, answer.total());
@@ -81,9 +81,9 @@ public final class Loans {
     return total;
   }
 
-  // ---- in the others
+  // ---- in the other partitions
 
-  /** So much was ever lent to this one. */
+  /** Records the cumulative total lent to this partition. */
   public void borrowed(Account account, Amount total) {
     accounts.change(
         account, b -> b.trading(total.minus(b.received()).atLeast(Amount.NONE), Amount.NONE));

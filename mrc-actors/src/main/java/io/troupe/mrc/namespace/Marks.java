@@ -1,11 +1,11 @@
 package io.troupe.mrc.namespace;
 
-/** What has to be remembered of a file as long as somebody uses it: one byte of bits. */
+/** The flags that are persisted, in one byte, for a file while it is in use. */
 final class Marks {
-  /** Its File entity may count opens of it, although it has a name. */
+  /** The File entity may be counting opens, although the file is still linked. */
   static final int HANDED = 1;
 
-  /** Somebody may have locks of it. */
+  /** A client may hold locks on the file. */
   static final int LOCKED = 2;
 
   private Marks() {}

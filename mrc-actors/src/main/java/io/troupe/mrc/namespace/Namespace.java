@@ -35,13 +35,13 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * What can be asked of a partition without changing it. What takes several records is answered from
- * one state of them.
+ * The read-only operations on a partition's namespace. An operation that reads several records sees
+ * one consistent snapshot.
  */
 public final class Namespace {
   private static final int MAX_PAGE = 4096;
 
-  /** Some milliseconds, in which nobody else is answered. */
+  /** Takes a few milliseconds, during which other requests wait. */
   private static final int FILES_AT_ONCE = 2_000;
 
   private static final int NAMES_AT_ONCE = 5_000;
@@ -63,9 +63,9 @@ public final class Namespace {
   }
 
   /**
-   * EXDEV where another partition has what the name leads to, see {@link #target}. ENOENT is for
-   * the name: that the directory is no more is ESTALE, and whoever had its number finds another one
-   * by its path.
+   * Looks up a name. Fails with EXDEV if its inode is in another partition (see {@link #target}),
+   * and with ENOENT if the name is missing. A missing directory yields ESTALE, so that the caller
+   * resolves the path again.
    */
   public Result<Attributes> lookup(long parent, Name name) {
     return atOnce(now -> lookup(now, parent, name));
@@ -97,7 +97,7 @@ public final class Namespace {
         : existing(tree, entry.get().inode()).map(InodeRecord::attributes);
   }
 
-  /** The inode that a name leads to, "." and ".." included; 0 where there is none. */
+  /** Returns the inode that a name refers to, including "." and ".."; 0 if there is none. */
   public long target(long parent, Name name) {
     if (name.isDots()) {
       return name.length() == 1 ? parent : tree.inode(parent).map(InodeRecord::parent).orElse(0L);
@@ -113,22 +113,22 @@ public final class Namespace {
     return existing(tree, inode).map(InodeRecord::describe);
   }
 
-  /** Of an entry that leads to another partition only the inode number is known. */
+  /** Lists a directory. An entry that refers to another partition has only its inode number. */
   public Result<DirectoryPage> readDirectory(long inode, long afterCookie, int maxEntries) {
     return readDirectory(inode, afterCookie, maxEntries, transactionsWithin(inode));
   }
 
-  /** Transactions that concern a directory or any of its names. */
+  /** Returns the transactions that have locked a directory or any of its entries. */
   public Set<TransactionId> transactionsWithin(long directory) {
     return tree.holdersWithin(directory);
   }
 
   /**
-   * The same for a listing that was asked for a while ago: names are as they were then or later.
+   * Lists a directory for a request that has waited. The entries are no older than the request.
    *
-   * @param open transactions that concerned the directory when it was asked for. Somebody may have
-   *     seen by then what they did elsewhere, so that they have to end first; of those that were
-   *     promised something later nobody had seen anything
+   * @param open the transactions with locks in the directory when the request arrived. Their
+   *     effects in other partitions may have been visible by then, so they must end first. Those
+   *     prepared later were not yet visible
    */
   public Result<DirectoryPage> readDirectory(
       long inode, long afterCookie, int maxEntries, Set<TransactionId> open) {
@@ -166,7 +166,10 @@ public final class Namespace {
     return new Attributes(inode, 0, 0, 0, 0, 0, 0, 0, never, never, never);
   }
 
-  /** What makes a directory where the policy wants it; empty where the parent is gone. */
+  /**
+   * Returns the operation that creates a directory in the partition chosen by the policy; empty if
+   * the parent no longer exists.
+   */
   public Optional<Share.Make> newDirectory(
       long parent, Name name, int mode, Caller caller, DirectoryPlacement directories) {
     return tree.inode(parent)
@@ -183,28 +186,28 @@ public final class Namespace {
   }
 
   /**
-   * Goes from a directory towards the root, for a transaction that moves the one looked for; empty
-   * where one is gone.
+   * Walks from a directory towards the root, for a transaction's cycle check. Returns empty if a
+   * directory on the path no longer exists.
    */
   public Optional<Climbed> climb(TransactionId id, long directory, long lookedFor) {
     return atOnce(now -> new Ancestry(now).climb(id, directory, lookedFor));
   }
 
   /**
-   * Promises to transactions that have not ended, with their tickets, the oldest first.
+   * Returns the prepared transactions with their tickets, oldest first.
    *
-   * @param after of those behind this one; empty from the first
+   * @param after the transaction to continue after; empty to start with the first
    */
   public SequencedMap<TransactionId, Long> intents(Optional<TransactionId> after, int max) {
     return tree.intents(after, max);
   }
 
-  /** What was decided about a transaction that has not ended everywhere. */
+  /** Returns the commit decision of a transaction that some participant has yet to complete. */
   public Optional<Decision> decision(TransactionId id) {
     return tree.decision(id);
   }
 
-  /** Transactions that were decided here and have not ended everywhere. */
+  /** Returns this partition's decisions that some participant has yet to complete. */
   public Map<TransactionId, Decision> decisions(int max) {
     return tree.decisions(max);
   }
@@ -282,29 +285,31 @@ public final class Namespace {
     return new QuotaRecords(partition, records);
   }
 
-  /** Some entries of the audit log. */
+  /** Returns a page of the audit log. */
   public AuditPage audit(long from) {
     try (Records.View now = records.view()) {
       return AuditLog.read(partition, now.records(), from);
     }
   }
 
-  /** True once the volume was made and is not being removed. */
+  /** Whether the volume exists and is not being removed. */
   public boolean isLive() {
     return tree.head().filter(h -> !h.removing()).isPresent();
   }
 
-  /** Files whose objects are to be deleted, behind the given one; 0 from the first. */
+  /**
+   * Returns files whose objects are to be deleted, after the given inode; 0 starts with the first.
+   */
   public List<Tree.Garbage> garbage(long afterInode, int max) {
     return tree.garbage(afterInode, max);
   }
 
-  /** Some files whose place an OSD is, behind an inode. */
+  /** Returns a page of the files stored on an OSD, after the given inode. */
   public FilesFound filesAt(OsdId osd, long afterInode) {
     return tree.filesAt(osd, afterInode, FILES_AT_ONCE);
   }
 
-  /** Looks for a name of an inode behind a place; from the first where the directory is 0. */
+  /** Searches for a name of an inode after a position. Directory 0 starts the search. */
   public NameFound nameOf(long inode, long directory, long cookie) {
     return tree.nameOf(inode, directory, cookie, NAMES_AT_ONCE);
   }
@@ -318,14 +323,14 @@ public final class Namespace {
     return tree.isHanded(inode);
   }
 
-  /** Whether somebody may have locks of a file. */
+  /** Whether a client may hold locks on the file. */
   public boolean isLocked(long inode) {
     return tree.isLocked(inode);
   }
 
   /**
-   * Whether a holder could tell by itself what changes of an inode come to: no transaction concerns
-   * it, and in a directory nothing is inherited, nor put into another partition.
+   * Whether a client can predict the results of changes to an inode: no transaction has locked it,
+   * and a directory has no inheritable settings and places no children in other partitions.
    */
   public boolean isForeseeable(long inode, DirectoryPlacement directories) {
     Optional<InodeRecord> found = tree.inode(inode);
@@ -340,7 +345,7 @@ public final class Namespace {
             && tree.takesNames());
   }
 
-  /** Who may have delegations. */
+  /** Returns the clients that may hold delegations. */
   public List<Long> holders() {
     return tree.holders();
   }
@@ -363,12 +368,14 @@ public final class Namespace {
     return SizeMarks.find(partition, records, inode);
   }
 
-  /** Whether there is a volume. */
+  /** Whether the partition's header exists. */
   public boolean isInitialized() {
     return tree.head().isPresent();
   }
 
-  /** Inodes without a name that may still be open, behind the given one; 0 from the first. */
+  /**
+   * Returns unlinked inodes that may still be open, after the given one; 0 starts with the first.
+   */
   public List<Long> orphans(long afterInode, int max) {
     return tree.orphans(afterInode, max);
   }
@@ -377,7 +384,7 @@ public final class Namespace {
     return name.length() > 0 && name.length() <= Name.MAX_BYTES;
   }
 
-  /** EXDEV where another partition has it. */
+  /** Reads an inode; fails with EXDEV if it is in another partition. */
   static Result<InodeRecord> existing(Tree tree, long inode) {
     if (!tree.isHere(inode)) {
       return Result.failed(Errno.EXDEV, "inode " + inode + " is in another partition");
@@ -395,7 +402,7 @@ public final class Namespace {
     return r.get().isDirectory() ? Result.ok(r.get()) : Result.failed(Errno.ENOTDIR);
   }
 
-  /** A transaction with another partition has to end first. */
+  /** Returns the error for an item that a cross-partition transaction has locked. */
   static <T> Result<T> held(String what) {
     return Result.failed(Errno.EBUSY, what + " is being changed together with another partition");
   }

@@ -41,9 +41,9 @@ import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 
 /**
- * The operations that change a partition, each as one system call of POSIX has it. An operation
- * that fails has changed nothing; several may follow each other over the same overlay and be
- * committed together.
+ * The operations that change a partition's namespace, with the semantics of the POSIX system calls.
+ * A failed operation changes nothing. Several operations may share an overlay and be committed
+ * together.
  */
 public final class NamespaceChange {
   private final VolumeLife life;
@@ -59,9 +59,7 @@ public final class NamespaceChange {
   private final Overlay overlay;
   private final FileTime now;
 
-  /**
-   * Operations at one moment, where any file may be open and directories stay with their parent.
-   */
+  /** Creates a writer that treats every file as possibly open, and keeps directories local. */
   public NamespaceChange(
       PartitionId partition,
       Overlay overlay,
@@ -77,12 +75,12 @@ public final class NamespaceChange {
   }
 
   /**
-   * Operations at one moment.
+   * Creates a writer whose operations share one timestamp.
    *
-   * @param placement the OSDs of a new regular file
-   * @param directories the partition of a new directory
-   * @param mayBeOpen whether somebody may have a file open, beside those that were {@linkplain
-   *     #markHanded handed} to their entity
+   * @param placement chooses the OSDs of a new regular file
+   * @param directories chooses the partition of a new directory
+   * @param mayBeOpen whether a file may be open, apart from the opens that {@linkplain #markHanded
+   *     its entity counts}
    */
   public NamespaceChange(
       PartitionId partition,
@@ -105,7 +103,7 @@ public final class NamespaceChange {
     this.promises = new Promises(tree, now, removal);
   }
 
-  /** Striping of new files. Throws where the volume is not initialized. */
+  /** Returns the striping policy of new files. Throws if the volume is not initialized. */
   public static StripingPolicy striping(PartitionId partition, Records records) {
     return new Tree(partition, records).head().orElseThrow().policy().striping();
   }
@@ -115,22 +113,22 @@ public final class NamespaceChange {
     return removal.unlinked();
   }
 
-  /** Files whose objects are to be deleted since these operations. */
+  /** Returns the files whose objects these operations have queued for deletion. */
   public List<Tree.Garbage> discarded() {
     return removal.discarded();
   }
 
-  // ---- who holds something, and who watches
+  // ---- delegations and the change feed
 
   /**
-   * To be called after each operation; returns the {@link io.troupe.actors.delegation.Subjects}
-   * that it has changed.
+   * Returns the changed cache keys (see {@link io.troupe.actors.delegation.Subjects}). Call after
+   * each operation.
    */
   public List<Long> ended() {
     return tree.effects().end(tree, now, feed);
   }
 
-  /** The inodes that were read since this was last asked: what was done rests on them. */
+  /** Returns the inodes read since the previous call, on which the results depend. */
   public List<Long> takeLooks() {
     return tree.effects().takeLooks();
   }
@@ -168,7 +166,9 @@ public final class NamespaceChange {
     }
   }
 
-  /** Remembers that somebody may have delegations; ENOENT where the volume is not to stay. */
+  /**
+   * Records that a client may hold delegations. Fails with ENOENT if the volume is being removed.
+   */
   public Result<Done> addHolder(long holder) {
     if (!tree.takesNames()) {
       return gone();
@@ -191,10 +191,10 @@ public final class NamespaceChange {
     return Result.failed(Errno.ENOENT, "the volume is being removed");
   }
 
-  // ---- trees, quotas and the audit log
+  // ---- subtrees, quotas and the audit log
 
   /**
-   * New files know their directory in these operations, which takes {@link
+   * Makes new files record their parent directory. Requires {@link
    * io.troupe.actors.directory.Protocol#GRANTS}.
    */
   public void noteParents() {
@@ -223,7 +223,7 @@ public final class NamespaceChange {
     overlay.put(Table.QUOTA, parents().completeKey(), QuotaRecords.encode());
   }
 
-  /** Whether those of these names that this partition has are as they were. */
+  /** Whether the preconditions on this partition's entries still hold. */
   public boolean areAsSeen(List<Sighting> sightings) {
     return sightings.stream()
         .filter(s -> tree.inode(s.directory()).isPresent() && s.name().isValidEntry())
@@ -257,7 +257,7 @@ public final class NamespaceChange {
     return new Loans(tree.accounts());
   }
 
-  /** Whether the volume is there, and is to stay. */
+  /** Whether the volume exists and is not being removed. */
   public boolean isLive() {
     return tree.takesNames();
   }
@@ -268,12 +268,12 @@ public final class NamespaceChange {
     }
   }
 
-  // ---- what clients ask for more than once
+  // ---- exactly-once retries
 
   /**
-   * Carries a change out, unless another attempt was answered: then answers as that one. What
-   * changes nothing is remembered from the second attempt on, so that a failure costs no commit as
-   * long as all goes well, and none of several attempts does what the client was told has failed.
+   * Applies a change, or returns the stored outcome of another attempt. An outcome that changes
+   * nothing is stored only from the second attempt on. A failure thus normally costs no commit, and
+   * no attempt can succeed after the client has seen a failure.
    */
   public <T> Result<T> once(
       Attempt attempt, Replay<T> replay, Function<NamespaceChange, Result<T>> change) {
@@ -297,38 +297,39 @@ public final class NamespaceChange {
     return result;
   }
 
-  /** Not for clients: the change is to wait, or to be made together with other partitions. */
+  /**
+   * Whether the error is not final: the change must wait, or needs a cross-partition transaction.
+   */
   public static boolean isInterim(Errno errno) {
     return errno == Errno.EAGAIN || errno == Errno.EBUSY || errno == Errno.EXDEV;
   }
 
   /**
-   * Forgets changes from before a moment, of some that are looked at.
+   * Scans a page of stored outcomes, and deletes those before the given time.
    *
-   * @param after the record looked at last; empty from the first
-   * @return the record looked at last now; empty when there are no more
+   * @param after the last key of the previous page; empty to start
+   * @return the last key of this page; empty at the end
    */
   public Optional<byte[]> forgetOutcomes(Optional<byte[]> after, long beforeSecond, int max) {
     return tree.forgetOutcomes(after, beforeSecond, max);
   }
 
-  // ---- what several partitions change together
+  // ---- cross-partition transactions
 
-  /** Promises a transaction to carry shares out, or to drop them. */
+  /** Prepares a transaction's operations, so that they can be committed or aborted. */
   public Result<Vote> prepare(TransactionId id, List<Share> shares, long ticket) {
     return promises.prepare(id, shares, ticket);
   }
 
-  /** Keeps or drops what a transaction was promised. */
+  /** Commits or aborts a prepared transaction. */
   public Result<Done> conclude(TransactionId id, long ticket, boolean carryOut) {
     return promises.conclude(id, ticket, carryOut);
   }
 
   /**
-   * Decides a transaction: carries this partition's own shares out, and binds the others to theirs.
-   * Repeated, it changes nothing.
+   * Applies the coordinator's own operations and records the commit decision. Idempotent.
    *
-   * @param operation where its client may ask for it again
+   * @param operation present if the client may retry
    */
   public Result<Decided> decide(
       TransactionId id,
@@ -341,7 +342,7 @@ public final class NamespaceChange {
     }
     return operation.isPresent()
         ? once(
-            // Only what is decided is remembered: all else its coordinator tells.
+            // Only a commit is stored here; the coordinator handles all other outcomes.
             new Attempt(operation.get(), false),
             Replay.DECIDED,
             n -> promises.decide(id, shares, decision, answer))
@@ -352,17 +353,17 @@ public final class NamespaceChange {
     return tree.decision(id).isPresent();
   }
 
-  /** Whether all is as a transaction's shares expect it, so that what was found holds now. */
+  /** Checks the operations' preconditions, to confirm that a read-only result is valid now. */
   public Result<Vote> confirm(TransactionId id, List<Share> shares) {
     return promises.confirm(id, shares);
   }
 
-  /** All have done what was decided. */
+  /** Deletes a decision that all participants have applied. */
   public Result<Done> forget(TransactionId id) {
     return promises.forget(id);
   }
 
-  // ---- life of the volume
+  // ---- volume lifecycle
 
   public Result<Done> initialize(VolumePolicy policy) {
     return life.initialize(policy);
@@ -373,24 +374,24 @@ public final class NamespaceChange {
   }
 
   /**
-   * Goes on behind the inode numbers of files that a loss of power may have taken.
+   * Skips the inode numbers of files that a power failure may have lost.
    *
-   * @param mayLose whether changes from now on may be lost
-   * @return whether anything changes
+   * @param mayLose whether future changes may be lost
+   * @return whether a record was changed
    */
   public boolean passSerials(boolean mayLose) {
     return life.passSerials(mayLose);
   }
 
-  /** Nothing is made any more in a volume that is empty; ENOTEMPTY where it is not. */
+  /** Blocks further creates in an empty volume. Fails with ENOTEMPTY otherwise. */
   public Result<Done> retire() {
     return life.retire();
   }
 
   /**
-   * Removes a part of everything.
+   * Deletes some of the partition's records.
    *
-   * @return whether records are left; garbage is not counted
+   * @return whether records may be left, apart from garbage
    */
   public boolean destroyStep(int maxRecords) {
     return life.destroyStep(maxRecords);
@@ -404,7 +405,7 @@ public final class NamespaceChange {
     life.removeGarbage(inode);
   }
 
-  // ---- making
+  // ---- creation
 
   public Result<CreatedFile> createFile(
       long parent, Name name, int mode, Caller caller, boolean exclusive) {
@@ -446,12 +447,12 @@ public final class NamespaceChange {
     return removal.releaseOrphan(inode);
   }
 
-  /** Remembers that a file's entity may count opens: at its end that has to be asked. */
+  /** Records that the File entity may count opens, so that it is consulted before deletion. */
   public void markHanded(long inode) {
     removal.markHanded(inode);
   }
 
-  /** Remembers whether somebody may have locks of a file. */
+  /** Records whether a client may hold locks on a file. */
   public void markLocked(long inode, boolean locked) {
     removal.markLocked(inode, locked);
   }
@@ -468,9 +469,9 @@ public final class NamespaceChange {
   }
 
   /**
-   * Somebody has written.
+   * Applies a writer's size report.
    *
-   * @param mtime when; empty where the file's time was set since
+   * @param mtime the time of the write; empty if the mtime has been set explicitly since
    */
   public Result<Attributes> reportSize(
       long inode, int epoch, long sizeBytes, Optional<FileTime> mtime, boolean clearPrivileges) {
@@ -506,9 +507,9 @@ public final class NamespaceChange {
   }
 
   /**
-   * The first half of a truncate.
+   * Commits the first phase of a truncate.
    *
-   * @param writtenBytes up to where somebody may have written behind the size that is known
+   * @param writtenBytes how far clients may have written beyond the recorded size
    */
   public Result<FileDescription> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
     return sizes.beginTruncate(inode, sizeBytes, writtenBytes);
@@ -519,8 +520,8 @@ public final class NamespaceChange {
   }
 
   /**
-   * Another OSD has what one had of a file's content. EAGAIN while the file is being deleted at
-   * that one and in a later view, ENOENT when it is gone.
+   * Records that a file's data has migrated between OSDs. Fails with EAGAIN if the file is being
+   * deleted on the source or its location version differs, and with ENOENT if it no longer exists.
    */
   public Result<Done> relocate(long inode, int view, OsdId from, OsdId to) {
     return sizes.relocate(inode, view, from, to);

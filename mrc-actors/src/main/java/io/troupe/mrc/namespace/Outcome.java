@@ -5,20 +5,18 @@ import io.troupe.actors.errors.Result;
 import java.nio.ByteBuffer;
 
 /**
- * What became of the last change of a client's place, the value of {@link Table#OUTCOME}: enough to
- * answer it once more. What changed nothing, as all that fails, is remembered only where the client
- * had asked before: then another attempt may still be on its way, and must not do what the client
- * was told is not done.
+ * The outcome of the last change in a client's slot, which answers retries; the value of {@link
+ * Table#OUTCOME}. An outcome that changed nothing, such as any failure, is stored only if the
+ * client has retried: another attempt may then be in transit, and must not contradict the reply.
  *
  * <pre>
  *   | format (u8) | number (i64) | seconds since 1970 (i64) | inode (i64) | created (u8) | errno (u8) |
  * </pre>
  *
- * The errno is 0 where the change succeeded, and is not there in format 1.
+ * The errno is 0 on success, and absent in format 1.
  *
- * @param number of the change, see {@link io.troupe.actors.volume.OperationId}
- * @param atSecond when it was carried out, or refused
- * @param answer what it was answered with
+ * @param number the sequence number, see {@link io.troupe.actors.volume.OperationId}
+ * @param atSecond when the change was applied or refused
  */
 public record Outcome(long number, long atSecond, Result<Value> answer) {
   private static final byte WITHOUT_ERRNO = 1;
@@ -26,13 +24,13 @@ public record Outcome(long number, long atSecond, Result<Value> answer) {
   private static final int BYTES = 27;
 
   /**
-   * What a change is answered with.
+   * The stored form of a successful reply.
    *
-   * @param inode 0 where the answer is only that it is done
-   * @param created it made the inode
+   * @param inode 0 if the reply has no inode
+   * @param created whether the change created the inode
    */
   public record Value(long inode, boolean created) {
-    /** Nothing to say. */
+    /** A plain acknowledgement. */
     public static final Value DONE = new Value(0, false);
   }
 

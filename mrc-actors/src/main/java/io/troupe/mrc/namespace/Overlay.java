@@ -7,7 +7,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What a batch has changed so far, over the records that are committed. Not thread-safe. */
+/** A batch's uncommitted changes, layered over the committed records. Not thread-safe. */
 public final class Overlay implements Records {
   private final Records committed;
   private final Map<Table, NavigableMap<byte[], Optional<byte[]>>> changes =
@@ -40,7 +40,9 @@ public final class Overlay implements Records {
     return changes.containsKey(table);
   }
 
-  /** About how much has been changed; grows with every change, also of the same record. */
+  /**
+   * Returns the approximate size of the changes. It grows with every write, even to the same key.
+   */
   public long bytes() {
     return bytes;
   }

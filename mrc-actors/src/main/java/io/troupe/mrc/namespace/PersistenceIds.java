@@ -4,9 +4,9 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 
 /**
- * Under which ids the entities of a partition persist. Who keeps the partition has all of them, and
- * where it has a log they are written by that: {@code Volume|partition}, {@code
- * File|partition|file}.
+ * The persistence ids of a partition's entities: {@code Volume|partition} and {@code
+ * File|partition|file}. Every replica of the partition stores all of them, and a replicated
+ * partition writes them through its log.
  */
 public final class PersistenceIds {
   private PersistenceIds() {}

@@ -18,15 +18,15 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
- * The part of a partition in transactions. A promise is a record of its shares, and holds on what
- * they concern: whoever else would change that is refused until the transaction has ended, so that
- * what was looked at when the promise was given is still so when it is kept.
+ * Writes a partition's records for two-phase commit. A prepare stores the operations and locks the
+ * affected names and inodes. Conflicting changes are refused until the transaction ends, so the
+ * preconditions still hold at commit.
  */
 record Promises(TreeChange tree, FileTime now, Removal removal) {
   /**
-   * Promises to carry shares out, or to drop them.
+   * Validates, locks and records a transaction's operations.
    *
-   * @param ticket drawn anew for each request
+   * @param ticket a new random number for each request
    */
   Result<Vote> prepare(TransactionId id, List<Share> shares, long ticket) {
     Optional<Intent> there = tree.intent(id);
@@ -51,11 +51,11 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
     return Result.ok(new Vote.Ready(ticket, made));
   }
 
-  /** The transaction has ended: a promise is kept or dropped. */
+  /** Commits or aborts a prepared transaction. */
   Result<Done> conclude(TransactionId id, long ticket, boolean carryOut) {
     Optional<Intent> intent = tree.intent(id);
     if (intent.isEmpty() || (carryOut && intent.get().ticket() != ticket)) {
-      // Done before; another ticket is that of a request to prepare that came late.
+      // Already completed. A different ticket belongs to a delayed prepare request.
       return Namespace.done();
     }
     for (Share share : intent.get().shares()) {
@@ -70,10 +70,7 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
     return Namespace.done();
   }
 
-  /**
-   * The moment at which a transaction is carried out: the coordinator's own shares, and the
-   * decision that binds the others.
-   */
+  /** The commit point: applies the coordinator's operations and records the decision. */
   Result<Decided> decide(
       TransactionId id, List<Share> shares, Decision decision, Outcome.Value answer) {
     return switch (look(id, shares)) {
@@ -87,18 +84,18 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
     };
   }
 
-  /** Whether all is as shares expect it; nothing is done. */
+  /** Checks the operations' preconditions without changing anything. */
   Result<Vote> confirm(TransactionId id, List<Share> shares) {
     return look(id, shares);
   }
 
-  /** All that take part have done their shares. */
+  /** Deletes a decision that all participants have applied. */
   Result<Done> forget(TransactionId id) {
     tree.removeDecision(id);
     return Namespace.done();
   }
 
-  // ---- what is looked at before
+  // ---- validation
 
   private Result<Vote> look(TransactionId id, List<Share> shares) {
     for (Share share : shares) {
@@ -148,7 +145,7 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
 
   private static final Optional<Errno> NONE = Optional.empty();
 
-  /** What an entry led to a moment ago and is gone calls for another look. */
+  /** Checks an inode. If it has vanished since planning, ESTALE triggers replanning. */
   private Optional<Errno> flawUnless(long inode, Function<InodeRecord, Optional<Errno>> look) {
     return tree.inode(inode).map(look).orElse(Optional.of(Errno.ESTALE));
   }
@@ -170,7 +167,7 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
     return e.from() == 0 && e.to() != 0 && isCrowded(e) ? Optional.of(Errno.ENOSPC) : NONE;
   }
 
-  /** A name that is promised has its place, whoever comes before it. */
+  /** Whether the name's hash bucket is full, counting the slots reserved for prepared entries. */
   private boolean isCrowded(Share.Entry e) {
     long first = DirectoryCookies.first(e.name());
     int promised = tree.promised(e.directory(), first);
@@ -178,7 +175,7 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
         || tree.crowd(e.directory(), first) + promised > DirectoryCookies.MAX_ORDINAL;
   }
 
-  // ---- what is done then
+  // ---- application
 
   private long make(Share.Make m) {
     Head head = tree.head().orElseThrow();
@@ -212,7 +209,7 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
   private void carryOut(Share share) {
     switch (share) {
       case Share.Entry e -> carryOut(e);
-      case Share.Make m -> {} // It is there since it was promised.
+      case Share.Make m -> {} // The prepare has created the directory.
       case Share.Link l ->
           tree.inode(l.inode())
               .ifPresent(

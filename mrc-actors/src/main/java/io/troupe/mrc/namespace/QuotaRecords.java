@@ -16,24 +16,25 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Reads {@link Table#QUOTA}, which has only reservations until a volume gets its first quota. Keys
- * behind the partition, and values behind a format (u8); an amount is bytes and files (i64 each):
+ * Reads {@link Table#QUOTA}, which has only reservations until a volume gets its first quota. The
+ * table shows each key after the partition prefix, and its value after a format byte. An amount is
+ * bytes and files (i64 each).
  *
  * <pre>
- *   0                                        | the inode up to which all are counted (i64) |
- *   1 | kind (u8) | id (i64)                 | limit | used | vouched bytes (i64) | received | given |
- *                                            | if not 0: vouched files (i64) |
- *   2 | inode (i64)                          | each voucher: writer, number, second, reach (i64 each) |
- *   3 | kind (u8) | id (i64) | partition u16 | lent | returned |
- *   4 | holder (i64) | number (i64)          | second (i64) | left | uid, gid, each tree (i64 each) |
- *   5                                        | see {@link Reservations} |
- *   6 | inode (i64)                          | preallocated length, beyond the size (i64) |
- *   7 | inode (i64) | tree (i64)             | names in the tree (i64), see {@link BoundaryLinks} |
- *   8                                        | nothing: all files have a parent, see {@link Parents} |
+ * 0                                        | the inode up to which usage is counted (i64) |
+ * 1 | kind (u8) | id (i64)                 | limit | used | reserved bytes (i64) | received | given |
+ *                                          | if not 0: reserved files (i64) |
+ * 2 | inode (i64)                          | each voucher: writer, number, second, max size (i64 each) |
+ * 3 | kind (u8) | id (i64) | partition u16 | lent | returned |
+ * 4 | holder (i64) | number (i64)          | second (i64) | left | uid, gid, subtrees (i64 each) |
+ * 5                                        | see {@link Reservations} |
+ * 6 | inode (i64)                          | preallocated length, if beyond the size (i64) |
+ * 7 | inode (i64) | subtree (i64)          | links inside (i64), see {@link BoundaryLinks} |
+ * 8                                        | empty: all files have a parent, see {@link Parents} |
  * </pre>
  */
 public final class QuotaRecords {
-  /** Compared without a sign, as keys are. */
+  /** The largest inode number, since keys are compared unsigned. */
   static final long ALL_COUNTED = -1;
 
   private static final byte FORMAT = 1;
@@ -50,10 +51,12 @@ public final class QuotaRecords {
   private static final int PAGE = 2_000;
   private static final Account.Kind[] KINDS = Account.Kind.values();
 
-  /** What the first partition knows of another one's {@link Balance}. */
+  /**
+   * The cumulative transfers to and from another partition, as the first partition records them.
+   */
   public record Loan(Amount lent, Amount returned) {}
 
-  /** A writer may make a file so long. */
+  /** A writer's permission to extend a file to a given size. */
   record Vouched(long writer, long number, long second, long reachBytes) {}
 
   /** Quota set aside for the deferred changes of a holder, granted at that second. */
@@ -73,7 +76,7 @@ public final class QuotaRecords {
     this.records = records;
   }
 
-  /** Empty where nothing is counted. */
+  /** Returns the inode up to which usage is counted; empty if accounting is off. */
   OptionalLong countedUpTo() {
     return get(progressKey()).map(in -> OptionalLong.of(in.getLong())).orElse(OptionalLong.empty());
   }
@@ -123,19 +126,18 @@ public final class QuotaRecords {
     return all;
   }
 
-  /** The bytes that an inode counts with: its size, or its preallocated length. */
+  /** Returns the bytes charged for an inode: its size, or its preallocated length. */
   public long chargedBytes(Attributes a) {
     return a.isRegular()
         ? get(preallocatedKey(a.inode())).map(ByteBuffer::getLong).orElse(a.sizeBytes())
         : 0;
   }
 
-  /** Empty unless the file is known to have names outside the tree as well. */
+  /** Returns a file's link count within a subtree; empty unless it has known links outside too. */
   Optional<Long> namesInside(long inode, long tree) {
     return get(namesInsideKey(inode, tree)).map(ByteBuffer::getLong);
   }
 
-  /** The files that have any. */
   public List<Long> vouchedFiles() {
     List<Long> all = new ArrayList<>();
     records.scan(
@@ -146,7 +148,7 @@ public final class QuotaRecords {
     return all;
   }
 
-  /** Those of a holder, oldest first. */
+  /** Returns a holder's allowances, oldest first. */
   List<Allowance> allowances(long holder) {
     return allowances(allowanceKey(holder, 0), allowanceKey(holder, -1));
   }
@@ -176,7 +178,7 @@ public final class QuotaRecords {
     return new Quota(account, b.limit(), b.used());
   }
 
-  /** Those of which this partition has taken more than it has. */
+  /** Returns the accounts that exceed this partition's share of their quota. */
   public List<Account> overdrawn() {
     return Stream.iterate(
             list(Optional.empty()),
@@ -194,7 +196,7 @@ public final class QuotaRecords {
     return room.bytes() < 0 || room.files() < 0;
   }
 
-  /** Some of those that have a limit or use anything. */
+  /** Returns a page of the accounts that have a limit or any usage. */
   public List<Quota> list(Optional<Account> after) {
     List<Quota> found = new ArrayList<>();
     records.scan(
@@ -225,7 +227,7 @@ public final class QuotaRecords {
     return new Amount(in.getLong(), in.getLong());
   }
 
-  // ---- for who writes them
+  // ---- keys and encoders
 
   private byte[] prefix(byte kind) {
     return keys.within(partition, 1).put(kind).array();

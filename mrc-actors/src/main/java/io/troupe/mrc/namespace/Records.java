@@ -6,15 +6,15 @@ import java.util.Optional;
 public interface Records {
   Optional<byte[]> get(Table table, byte[] key);
 
-  /** Visits records from one key (included) to another (excluded) until the visitor has enough. */
+  /** Visits the records from one key (inclusive) to another (exclusive) until the visitor stops. */
   void scan(Table table, byte[] from, byte[] to, Visitor visitor);
 
-  /** One state of them, for who reads several: commits may become visible between two reads. */
+  /** Returns a snapshot for several reads, between which commits could otherwise become visible. */
   default View view() {
     return new View(this, () -> {});
   }
 
-  /** Has to be closed. */
+  /** A snapshot, which must be closed. */
   record View(Records records, Runnable end) implements AutoCloseable {
     @Override
     public void close() {
@@ -22,9 +22,9 @@ public interface Records {
     }
   }
 
-  /** Sees one record; arrays are not to be changed. */
+  /** Visits one record. It must not modify the arrays. */
   interface Visitor {
-    /** Returns whether to go on. */
+    /** Returns whether to continue. */
     boolean visit(byte[] key, byte[] value);
   }
 }

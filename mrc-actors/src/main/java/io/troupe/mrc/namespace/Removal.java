@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.function.LongPredicate;
 
 /**
- * Names go, and inodes with their last one; a regular file that may be open waits as an orphan
- * until nobody has it open.
+ * Implements unlink and rmdir. An inode is deleted with its last link, but a regular file that may
+ * be open remains as an orphan until its last close.
  */
 final class Removal {
   private final TreeChange tree;
@@ -23,9 +23,9 @@ final class Removal {
   private final List<Tree.Garbage> discarded;
 
   /**
-   * Makes one.
+   * Creates the operations for one batch.
    *
-   * @param mayBeOpen whether somebody may have a file open, beside those whose entity knows
+   * @param mayBeOpen whether a file may be open, apart from the opens that its entity counts
    */
   Removal(TreeChange tree, FileTime now, LongPredicate mayBeOpen) {
     this(tree, now, mayBeOpen, new ArrayList<>(), new ArrayList<>());
@@ -44,7 +44,7 @@ final class Removal {
     this.discarded = discarded;
   }
 
-  /** The same at another moment. */
+  /** Returns an instance with another timestamp that shares this one's results. */
   Removal at(FileTime moment) {
     return new Removal(tree, moment, mayBeOpen, unlinked, discarded);
   }
@@ -54,7 +54,7 @@ final class Removal {
     return List.copyOf(unlinked);
   }
 
-  /** Files whose objects are to be deleted since. */
+  /** Returns the files whose objects have been queued for deletion so far. */
   List<Tree.Garbage> discarded() {
     return List.copyOf(discarded);
   }
@@ -96,13 +96,13 @@ final class Removal {
     return Namespace.done();
   }
 
-  /** An entry with both ends. */
+  /** A directory entry with its parent and its inode. */
   record Found(InodeRecord directory, Dentry entry, InodeRecord inode) {}
 
   /**
-   * Looks up what is to be removed or moved.
+   * Resolves the entry to remove or move.
    *
-   * @param ofDots why "." and "..", which are no records, cannot be
+   * @param ofDots the error for "." and "..", which have no records
    */
   Result<Found> find(long parent, Name name, Errno ofDots) {
     Result<InodeRecord> directory = Namespace.directory(tree, parent);
@@ -129,9 +129,9 @@ final class Removal {
   }
 
   /**
-   * A name of something that is no directory is gone; with the last one it goes itself.
+   * Removes a link of a non-directory, and the inode with its last link.
    *
-   * @param directory that had it; 0 where that is not known
+   * @param directory the directory of the removed entry; 0 if unknown
    * @param trees the subtrees of that directory
    */
   void dropLink(InodeRecord r, long directory, List<Long> trees) {
@@ -144,7 +144,7 @@ final class Removal {
     } else if (r.attributes().isRegular()) {
       int marks = tree.marks(inode);
       if (r.pendingCut().isPresent() || mayBeOpen.test(inode) || (marks & Marks.HANDED) != 0) {
-        // The File entity will know when it may go. Until then the gate needs its last directory.
+        // The File entity decides when to delete it. Until then the gate needs its last directory.
         tree.put(r.parent() == 0 && tree.notesParents() ? less.inDirectory(directory) : less);
         tree.markOrphan(inode);
         unlinked.add(inode);
@@ -182,7 +182,7 @@ final class Removal {
     }
   }
 
-  /** A regular file that nobody can reach any more. */
+  /** Deletes an unreachable regular file, and queues its objects for deletion. */
   private void discard(InodeRecord r) {
     long inode = r.attributes().inode();
     r.xlocs().ifPresent(x -> discardContent(inode, x));
@@ -194,7 +194,7 @@ final class Removal {
     discarded.add(new Tree.Garbage(inode, xlocs));
   }
 
-  /** Its File entity may count opens from now on. */
+  /** Records that the File entity may count opens from now on. */
   void markHanded(long inode) {
     if (tree.inode(inode).isPresent() && !tree.isHanded(inode)) {
       tree.mark(inode, tree.marks(inode) | Marks.HANDED);

@@ -6,11 +6,11 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import java.util.Optional;
 
-/** What rename(2) refuses, wherever source and target are. */
+/** The checks of rename(2) that local and cross-partition renames share. */
 public final class RenameRules {
   private RenameRules() {}
 
-  /** Why nothing can get that name. */
+  /** Returns the error if the name is invalid. */
   public static Optional<Errno> flawOfName(Name newName) {
     if (newName.length() > Name.MAX_BYTES) {
       return Optional.of(Errno.ENAMETOOLONG);
@@ -21,7 +21,7 @@ public final class RenameRules {
     return newName.isValidEntry() ? Optional.empty() : Optional.of(Errno.EINVAL);
   }
 
-  /** Only a directory takes the place of a directory. */
+  /** Returns an error unless both inodes are directories, or neither is. */
   public static Optional<Errno> flawOfReplaced(Attributes moved, Attributes old) {
     if (moved.isDirectory() == old.isDirectory()) {
       return Optional.empty();
@@ -30,8 +30,8 @@ public final class RenameRules {
   }
 
   /**
-   * Nothing is moved or linked into a tree, or out of one: all below it would have to follow. mv(1)
-   * copies then.
+   * Returns the error for a rename or link across a subtree boundary, which would require updating
+   * all descendants. mv(1) falls back to copying.
    */
   public static <T> Result<T> betweenTrees() {
     return Result.failed(

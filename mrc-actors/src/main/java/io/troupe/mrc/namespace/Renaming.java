@@ -11,7 +11,10 @@ import io.troupe.actors.volume.RenameMode;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** rename(2) with the flags of renameat2(2); EXDEV where another partition has a part in it. */
+/**
+ * Implements rename(2) with the flags of renameat2(2). Fails with EXDEV if another partition is
+ * involved.
+ */
 record Renaming(TreeChange tree, FileTime now, Removal removal) {
   Result<Done> rename(long parent, Name name, long newParent, Name newName, RenameMode mode) {
     Result<Removal.Found> source = removal.find(parent, name, Errno.EINVAL);
@@ -36,7 +39,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
       return Namespace.held(newName + " in directory " + newParent);
     }
     Optional<Dentry> there = tree.dentry(newParent, newName);
-    // In the order of renameat2(2) in Linux: what the flags forbid comes before loops.
+    // As in Linux's renameat2(2), the flags are checked before cycles.
     if (mode.wantsFreeName() && there.isPresent()) {
       return Result.failed(Errno.EEXIST);
     }
@@ -71,7 +74,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
     return Namespace.done();
   }
 
-  /** The old name goes. It is looked up again: entering the new one may have moved it. */
+  /** Removes the old entry. It is looked up again, since adding the new one may have moved it. */
   private void leave(long parent, Removal.Found from, RenameMode mode) {
     Dentry entry = tree.dentry(parent, from.entry().name()).orElseThrow();
     if (mode.leavesWhiteout()) {
@@ -81,7 +84,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
     }
   }
 
-  /** Root's, who alone may ask for one. */
+  /** Creates a whiteout owned by root, the only user who may request one. */
   private long makeWhiteout(InodeRecord directory) {
     Head head = tree.head().orElseThrow();
     long inode = tree.inodeOf(head.nextSerial());
@@ -110,9 +113,9 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
   }
 
   /**
-   * The moved inode and both directories.
+   * Updates the moved inode and both directories.
    *
-   * @param replacedDirectories 1 where an empty directory made room
+   * @param replacedDirectories 1 if an empty directory was replaced
    */
   private void arrive(long parent, long newParent, InodeRecord moved, int replacedDirectories) {
     boolean crosses = moved.isDirectory() && parent != newParent;
@@ -164,7 +167,6 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
     return Namespace.done();
   }
 
-  /** What the new name leads to. */
   private Result<InodeRecord> other(Dentry there) {
     return tree.isHeld(there.inode())
         ? Namespace.held("inode " + there.inode())

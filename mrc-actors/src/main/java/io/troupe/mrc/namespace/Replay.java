@@ -10,8 +10,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * How answers of one kind are remembered and given again. What is answered again is as it is now:
- * others may have changed the inode since.
+ * Converts one type of reply to and from its stored form, for retries. A rebuilt reply shows the
+ * inode's current state, which other clients may have changed.
  */
 public final class Replay<T> {
   public static final Replay<Done> DONE =
@@ -33,11 +33,11 @@ public final class Replay<T> {
           file -> new Outcome.Value(file.attributes().inode(), false),
           (tree, value) -> inode(tree, value).map(InodeRecord::describe));
 
-  /** As it was remembered; inodes may be in another partition. */
+  /** Returns the stored value as it is, since the inode may be in another partition. */
   public static final Replay<Outcome.Value> VALUE =
       new Replay<>(value -> value, (tree, value) -> Result.ok(value));
 
-  /** Of a transaction: what another attempt did says nothing about this one. */
+  /** For transactions: another attempt's outcome does not mean that this one has committed. */
   static final Replay<Decided> DECIDED =
       new Replay<>(
           decided -> decided instanceof Decided.Now now ? now.answer() : Outcome.Value.DONE,
@@ -60,7 +60,7 @@ public final class Replay<T> {
     return recall.apply(tree, value);
   }
 
-  /** EXDEV where another partition has it. */
+  /** Fails with EXDEV if the inode is in another partition. */
   private static Result<InodeRecord> inode(Tree tree, Outcome.Value value) {
     if (!tree.isHere(value.inode())) {
       return Namespace.existing(tree, value.inode());

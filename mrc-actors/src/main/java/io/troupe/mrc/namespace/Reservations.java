@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * The inode numbers that were reserved for restricted keys. Such a key may use only its own
  * numbers, each once, in ascending order, and with the OSDs that the MRC has chosen. Stored in
- * {@link Table#QUOTA} under the last number of the run, big endian:
+ * {@link Table#QUOTA} under the last number of the range, big endian:
  *
  * <pre>
  *   | format (u8) | second (i64) | previous (i64) | grant: length (u16), UTF-8 |
@@ -29,10 +29,11 @@ final class Reservations {
   private static final int SWEPT = 16;
 
   /**
-   * The unused end of a run.
+   * The unused end of a reserved range.
    *
-   * @param previous the last number of the mount's run before, which is dead once this one is used
-   * @param places of the unused numbers, ending with that of {@code last}
+   * @param previous the last number of the mount's previous range, which expires once this one is
+   *     used
+   * @param places the data locations of the unused numbers, ending with that of {@code last}
    */
   record Run(long last, long second, long previous, String grant, List<XLocSet> places) {
     long next() {
@@ -43,7 +44,7 @@ final class Reservations {
       return Long.compareUnsigned(inode - next(), places.size()) < 0;
     }
 
-    /** The places of this number and of the following ones. */
+    /** Returns the data locations of this number and the following ones. */
     List<XLocSet> from(long inode) {
       return places.subList((int) (inode - next()), places.size());
     }
@@ -53,7 +54,7 @@ final class Reservations {
   private final Overlay overlay;
   private final String grant;
 
-  /** The run in use, which {@link #flush} writes. */
+  /** The range in use, which {@link #flush} writes. */
   private Optional<Run> current = Optional.empty();
 
   Reservations(PartitionId partition, Overlay overlay, String grant) {
@@ -62,7 +63,7 @@ final class Reservations {
     this.grant = grant;
   }
 
-  /** The run of that grant in which an inode number is still unused. */
+  /** Returns the grant's range in which this inode number is still unused. */
   static Optional<Run> find(PartitionId partition, Records records, long inode, String grant) {
     return following(partition, records, inode, 1).stream()
         .filter(run -> run.has(inode) && run.grant().equals(grant))
@@ -93,7 +94,7 @@ final class Reservations {
             given.first() + given.places().size() - 1, second, previous, grant, given.places()));
   }
 
-  /** The place of a number; empty if the number is used, or is not the key's. */
+  /** Returns a number's data location; empty if the number is used or belongs to another key. */
   Optional<XLocSet> place(long inode) {
     if (current.filter(run -> run.has(inode)).isEmpty()) {
       flush();
@@ -102,7 +103,7 @@ final class Reservations {
     return current.map(run -> run.from(inode).getFirst());
   }
 
-  /** Uses up a number that has a {@link #place}, and the numbers before it. */
+  /** Uses up a number for which {@link #place} succeeded, and the numbers before it. */
   void use(long inode) {
     Run run = current.orElseThrow();
     removeEarlier(run);

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The content of files: how far it reaches, as writers report it, the two halves of a truncate, and
- * where it lies.
+ * Updates the metadata of a file's data: reported sizes, both phases of a truncate, and its
+ * location.
  */
 record Sizes(TreeChange tree, FileTime now) {
   Result<Attributes> reportSize(
@@ -29,11 +29,11 @@ record Sizes(TreeChange tree, FileTime now) {
       return Result.failed(Errno.EAGAIN, "an OSD has still to cut what was written then");
     }
     if (epoch > a.truncateEpoch()) {
-      // Whoever took the records back to an earlier state has to hear that this is not kept.
+      // The records were rolled back, and the client must learn that this size is not stored.
       return Result.failed(Errno.EIO, "the MRC has lost truncate " + epoch + " of inode " + inode);
     }
     if (epoch != a.truncateEpoch()) {
-      // What was written then was cut, later than it was written.
+      // A later truncate has superseded this write.
       if (plain.mode() != a.mode()) {
         tree.put(r.with(plain));
       }
@@ -45,10 +45,10 @@ record Sizes(TreeChange tree, FileTime now) {
   }
 
   /**
-   * The OSDs cut where this truncate or one that is pending ends, whichever cuts more.
+   * Starts a truncate. The OSDs truncate to the smaller of this size and any pending one.
    *
-   * @param writtenBytes up to where somebody may have written behind the size that is known here:
-   *     what lies behind both is left of who died, and is cut, too
+   * @param writtenBytes how far clients may have written beyond the recorded size. Data beyond both
+   *     was left by a dead client, and is also discarded
    */
   Result<FileDescription> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
     Result<InodeRecord> found = regular(inode, sizeBytes);

@@ -10,19 +10,19 @@ public enum Table {
   DENTRY("mrc.dentry"),
   /** volume, inode, name → value. */
   XATTR("mrc.xattr"),
-  /** volume, inode → 1, or 2 where it had none yet: without a name, perhaps still open. */
+  /** volume, inode → 1 if unlinked, 2 if never linked: a file without a name that may be open. */
   ORPHAN("mrc.orphan"),
-  /** volume, inode → {@link Marks}, where the file has any. */
+  /** volume, inode → {@link Marks}, if any flag is set. */
   HANDED("mrc.handed"),
   /** volume, inode → xloc set whose objects are to be deleted. */
   GARBAGE("mrc.garbage"),
-  /** volume, partition, client, place → the outcome of the client's last change there. */
+  /** volume, partition, client, slot → the outcome of the last change in that slot. */
   OUTCOME("mrc.outcome"),
-  /** volume, inode, perhaps name → the transaction that concerns it. */
+  /** volume, inode, optional name → the transaction that has locked it. */
   HOLD("mrc.hold"),
-  /** volume, partition, transaction → what the partition has promised to it. */
+  /** volume, partition, transaction → its prepare record. */
   INTENT("mrc.intent"),
-  /** volume, partition, transaction → who has yet to do what the partition has decided. */
+  /** volume, partition, transaction → its commit decision and participants. */
   DECISION("mrc.decision"),
   /** volume, partition → policy and counters. */
   HEAD("mrc.head"),
@@ -48,7 +48,7 @@ public enum Table {
     return index;
   }
 
-  /** What the keys of a partition begin with, in all tables, and those of no other. */
+  /** Returns the prefix that is unique to a partition's keys, in all tables. */
   public static byte[] prefixOf(PartitionId partition) {
     return new Keys(partition.volume()).head(partition);
   }

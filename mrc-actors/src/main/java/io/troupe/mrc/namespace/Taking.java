@@ -24,10 +24,13 @@ import java.util.function.LongPredicate;
  * its authorization, it is refused with all later ones, which may depend on it.
  */
 final class Taking {
-  /** With a holder's number it names the record of how far its changes are taken. */
+  /** Combined with a holder's id, identifies the record of its replay progress. */
   private static final long OF_HOLDER = 0x6465666572726564L;
 
-  /** The clock of a mount may differ by so much; what others do after giving it up comes later. */
+  /**
+   * The tolerated skew of a mount's clock. Changes that other clients make after the mount's lease
+   * has expired are later than this margin.
+   */
   private static final Duration SLACK = Duration.ofMillis(100);
 
   /** How far a restricted key may date a change ahead; MRCs may have different clocks. */
@@ -117,7 +120,7 @@ final class Taking {
         new Taken(upTo, refusal.stream().toList(), true, refusal.isPresent() ? refusedFrom : 0));
   }
 
-  /** Outcomes are forgotten by their time, and this one not before all backlogs are. */
+  /** Stores a postdated outcome. Outcomes expire by age, and this one must outlive all backlogs. */
   private void note(OperationId id, long upTo, long value) {
     tree.put(
         id,
@@ -145,7 +148,7 @@ final class Taking {
     return isTaken;
   }
 
-  /** For a transaction, or for quota from another partition. */
+  /** Whether the change must wait for a transaction, or for quota from another partition. */
   private boolean mustWait(Result<?> result) {
     return result instanceof Result.Failed<?> f
         && (f.errno() == Errno.EBUSY

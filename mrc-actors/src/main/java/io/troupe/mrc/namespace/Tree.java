@@ -39,7 +39,7 @@ public class Tree {
     this.records = records;
   }
 
-  /** Whether an inode belongs to this partition. Of others nothing is known here. */
+  /** Whether an inode belongs to this partition. No other inode can be read here. */
   boolean isHere(long inode) {
     return PartitionId.numberOf(inode) == partition.number();
   }
@@ -52,7 +52,7 @@ public class Tree {
     return records.get(Table.HEAD, keys.head(partition)).map(Head::decode);
   }
 
-  /** Whether something may get a name: not while the volume is being removed. */
+  /** Whether the volume exists and is not being removed, so that entries may be added. */
   boolean takesNames() {
     return head().filter(h -> !h.removing()).isPresent();
   }
@@ -70,7 +70,7 @@ public class Tree {
   Optional<InodeRecord> inode(long inode) {
     return isHere(inode)
         ? records.get(Table.INODE, keys.inode(inode)).map(v -> InodeCodec.decode(inode, v))
-        : Optional.empty(); // The store may have it all the same, but not as it is now.
+        : Optional.empty(); // The store may have the record, but it could be stale.
   }
 
   Optional<Dentry> dentry(long directory, Name name) {
@@ -88,7 +88,7 @@ public class Tree {
     return Optional.empty();
   }
 
-  /** How many entries have the hash of that cookie. */
+  /** Counts the entries in this cookie's hash bucket. */
   int crowd(long directory, long firstCookie) {
     int n = 0;
     while (n <= DirectoryCookies.MAX_ORDINAL
@@ -99,8 +99,7 @@ public class Tree {
   }
 
   /**
-   * How many names of that hash transactions were promised that are not there yet: each has to find
-   * its place when it comes.
+   * Counts the prepared entries with this hash that do not exist yet. Each needs a slot at commit.
    */
   int promised(long directory, long firstCookie) {
     byte[] prefix = keys.inode(directory);
@@ -171,7 +170,7 @@ public class Tree {
     return records.get(Table.ORPHAN, keys.inode(inode)).isPresent();
   }
 
-  /** Whether it is without a name since it was made, and may get one. */
+  /** Whether the file was created without a name, and may still be linked. */
   boolean isUnnamed(long inode) {
     return records.get(Table.ORPHAN, keys.inode(inode)).filter(v -> v[0] == UNNAMED).isPresent();
   }
@@ -197,7 +196,7 @@ public class Tree {
 
   // ---- transactions with other partitions
 
-  /** Whether a transaction concerns an inode's place in the tree, its links, or whether it goes. */
+  /** Whether a transaction has locked the inode in order to move, link, unlink or remove it. */
   boolean isHeld(long inode) {
     return records.get(Table.HOLD, keys.inode(inode)).isPresent();
   }
@@ -206,12 +205,12 @@ public class Tree {
     return records.get(Table.HOLD, keys.xattr(directory, name)).isPresent();
   }
 
-  /** Whether a transaction concerns a directory or any of its names. */
+  /** Whether a transaction has locked a directory or any of its entries. */
   boolean isHeldOrWithin(long directory) {
     return heldWithin(directory, Optional.empty()).isPresent();
   }
 
-  /** Transactions that concern a directory or any of its names. */
+  /** Returns the transactions that have locked a directory or any of its entries. */
   Set<TransactionId> holdersWithin(long directory) {
     Set<TransactionId> found = new HashSet<>();
     scanHolders(
@@ -223,7 +222,7 @@ public class Tree {
     return found;
   }
 
-  /** Whoever holds a directory or any of its names, until one is answered with false. */
+  /** Visits the lock owners of a directory and its entries until the visitor returns false. */
   private void scanHolders(long directory, Predicate<TransactionId> goesOn) {
     byte[] prefix = keys.inode(directory);
     records.scan(
@@ -234,14 +233,14 @@ public class Tree {
   }
 
   /**
-   * Whether a directory has a name that no transaction concerns: it is not empty then, whatever
-   * comes and goes beside it. Some are looked at.
+   * Whether a sample of a directory's entries contains an unlocked one. The directory is then
+   * non-empty, however the running transactions end.
    */
   boolean hasSettledName(long directory) {
     return list(directory, 0, SOME).stream().anyMatch(d -> !isHeld(directory, d.name()));
   }
 
-  /** Who holds a directory or any of its names, but that one. */
+  /** Returns a lock owner of a directory or its entries, other than the given transaction. */
   private Optional<TransactionId> heldWithin(long directory, Optional<TransactionId> but) {
     List<TransactionId> found = new ArrayList<>(1);
     scanHolders(
@@ -255,7 +254,7 @@ public class Tree {
     return found.stream().findFirst();
   }
 
-  /** Another transaction that has to end before this one can have its share. */
+  /** Returns another transaction whose lock blocks this operation. */
   Optional<TransactionId> holderOf(Share share, TransactionId id) {
     return switch (share) {
       case Share.Entry e ->
@@ -268,7 +267,7 @@ public class Tree {
     };
   }
 
-  /** Another transaction that concerns an inode. */
+  /** Returns another transaction that has locked the inode. */
   Optional<TransactionId> holderOf(long inode, TransactionId id) {
     return holder(keys.inode(inode), id);
   }
@@ -280,7 +279,9 @@ public class Tree {
         .filter(holder -> !holder.equals(but));
   }
 
-  /** The key of what a share concerns; empty of what nobody can reach yet. */
+  /**
+   * Returns the key that an operation locks; empty for a new directory, which is still unreachable.
+   */
   Optional<byte[]> holdOf(Share share) {
     return switch (share) {
       case Share.Entry e -> Optional.of(keys.xattr(e.directory(), e.name()));
@@ -301,9 +302,9 @@ public class Tree {
   }
 
   /**
-   * Promises that were neither kept nor dropped yet, with their tickets, the oldest first.
+   * Returns the prepared transactions with their tickets, oldest first.
    *
-   * @param after of those behind this one; empty from the first
+   * @param after the transaction to continue after; empty to start with the first
    */
   SequencedMap<TransactionId, Long> intents(Optional<TransactionId> after, int max) {
     SequencedMap<TransactionId, Long> found = new LinkedHashMap<>();
@@ -315,7 +316,7 @@ public class Tree {
     return found;
   }
 
-  /** Transactions that were decided and have not ended everywhere. */
+  /** Returns the decisions that some participant has yet to complete. */
   Map<TransactionId, Decision> decisions(int max) {
     Map<TransactionId, Decision> found = new LinkedHashMap<>();
     scanTransactions(
@@ -342,7 +343,7 @@ public class Tree {
   /** A file whose objects are to be deleted. */
   public record Garbage(long inode, XLocSet xlocs) {}
 
-  /** Where the objects of a file lie that are to be deleted. */
+  /** Returns the location of a deleted file's remaining objects. */
   Optional<XLocSet> garbage(long inode) {
     return records
         .get(Table.GARBAGE, keys.inode(inode))
@@ -364,9 +365,9 @@ public class Tree {
   }
 
   /**
-   * Files whose place an OSD is.
+   * Returns a page of the files stored on an OSD.
    *
-   * @param max so many inodes are looked at
+   * @param max the number of inodes to scan
    */
   FilesFound filesAt(OsdId osd, long afterInode, int max) {
     List<Long> found = new ArrayList<>();
@@ -387,10 +388,11 @@ public class Tree {
   }
 
   /**
-   * Looks for a name of an inode.
+   * Searches for a name of an inode.
    *
-   * @param directory where to go on; 0 for the first of the partition, or the parent of a directory
-   * @param max so many names are looked at
+   * @param directory where to continue; 0 starts at the beginning of the partition, or at a
+   *     directory's parent
+   * @param max the number of entries to scan
    */
   NameFound nameOf(long inode, long directory, long cookie, int max) {
     Optional<Long> parent =

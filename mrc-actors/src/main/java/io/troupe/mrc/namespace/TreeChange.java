@@ -36,7 +36,7 @@ final class TreeChange extends Tree {
     return accounts;
   }
 
-  /** From now on: all nodes keep it up. */
+  /** Starts recording files' parent directories. All nodes must be able to maintain them. */
   void noteParents(LongConsumer listener) {
     notesParents = true;
     relinked = listener;
@@ -49,7 +49,7 @@ final class TreeChange extends Tree {
     }
   }
 
-  /** Whether new files know their directory. */
+  /** Whether new files record their parent directory. */
   boolean notesParents() {
     return notesParents;
   }
@@ -59,7 +59,7 @@ final class TreeChange extends Tree {
     return overlay.bytes();
   }
 
-  /** Of the operation under way. */
+  /** Returns the footprint of the current operation. */
   Effects effects() {
     return effects;
   }
@@ -82,7 +82,7 @@ final class TreeChange extends Tree {
     }
   }
 
-  /** With the attributes that it had: nobody's delegation is concerned. */
+  /** Writes an inode whose attributes are unchanged, so that no delegation is recalled. */
   void putUnseen(InodeRecord r) {
     overlay.put(Table.INODE, keys.inode(r.attributes().inode()), InodeCodec.encode(r));
   }
@@ -96,8 +96,8 @@ final class TreeChange extends Tree {
   }
 
   /**
-   * Enters a name that is not there; false if too many names have the same hash. Below half of them
-   * there is room for all that can be promised, see {@link Promises}.
+   * Adds a new entry; false if its hash bucket is full. A bucket that is at most half full has
+   * space for all entries that can be prepared, see {@link Promises}.
    */
   boolean enter(long directory, Name name, long inode) {
     long first = DirectoryCookies.first(name);
@@ -111,7 +111,7 @@ final class TreeChange extends Tree {
     return true;
   }
 
-  /** Lets an entry that is there lead to another inode. */
+  /** Points an existing entry at another inode. */
   void redirect(long directory, Dentry entry, long inode) {
     put(directory, new Dentry(entry.cookie(), inode, entry.name()));
     effects.entry(directory, entry.name(), entry.inode(), inode);
@@ -121,7 +121,7 @@ final class TreeChange extends Tree {
     overlay.put(Table.DENTRY, keys.dentry(directory, d.cookie()), d.encode());
   }
 
-  /** Removes an entry; the last of its hash moves into the gap. */
+  /** Removes an entry. The last entry of its hash bucket fills the gap. */
   void remove(long directory, Dentry entry) {
     long first = DirectoryCookies.first(entry.name());
     long last = first + crowd(directory, first) - 1;
@@ -156,7 +156,7 @@ final class TreeChange extends Tree {
     overlay.put(Table.ORPHAN, keys.inode(inode), new byte[] {1});
   }
 
-  /** Has no name yet, and may get one. */
+  /** Marks a file that has no name yet and may be linked. */
   void markUnnamed(long inode) {
     overlay.put(Table.ORPHAN, keys.inode(inode), new byte[] {UNNAMED});
   }
@@ -165,7 +165,7 @@ final class TreeChange extends Tree {
     overlay.delete(Table.ORPHAN, keys.inode(inode));
   }
 
-  /** Bits of {@link Marks} from now on; 0 for none. */
+  /** Sets the bits of {@link Marks}; 0 deletes the record. */
   void mark(long inode, int marks) {
     if (marks == 0) {
       overlay.delete(Table.HANDED, keys.inode(inode));
@@ -179,10 +179,10 @@ final class TreeChange extends Tree {
   }
 
   /**
-   * Removes outcomes from before a moment, of some that are looked at.
+   * Scans a page of stored outcomes, and deletes those before the given time.
    *
-   * @param after the key looked at last; empty from the first
-   * @return the key looked at last now; empty when there are no more
+   * @param after the last key of the previous page; empty to start
+   * @return the last key of this page; empty at the end
    */
   Optional<byte[]> forgetOutcomes(Optional<byte[]> after, long beforeSecond, int max) {
     List<byte[]> seen = new ArrayList<>();
@@ -202,12 +202,12 @@ final class TreeChange extends Tree {
     return seen.size() < max ? Optional.empty() : Optional.of(seen.getLast());
   }
 
-  /** Who knows it by a delegation has to ask, and waits as all others do. */
+  /** Locks an operation's target and recalls its delegations, so that caching clients wait too. */
   void hold(Share share, TransactionId id) {
     switch (share) {
       case Share.Entry e -> {
         effects.subject(Subjects.ofName(e.directory(), e.name()));
-        effects.subject(e.directory()); // who has made it knows which names are missing
+        effects.subject(e.directory()); // the directory's creator knows which names are absent
       }
       case Share.Make m -> {}
       case Share.Link l -> effects.subject(l.inode());
@@ -215,7 +215,7 @@ final class TreeChange extends Tree {
       case Share.RemoveDirectory d -> effects.subject(d.inode());
       case Share.Move m -> effects.subject(m.inode());
     }
-    // The value is the transaction as keys have it.
+    // The value is the transaction's id in key format.
     holdOf(share).ifPresent(key -> overlay.put(Table.HOLD, key, keys.transaction(partition, id)));
   }
 
@@ -256,9 +256,10 @@ final class TreeChange extends Tree {
   }
 
   /**
-   * Removes up to so many records of the partition; files' objects become garbage.
+   * Removes up to {@code max} of the partition's records, and queues the files' objects for
+   * deletion.
    *
-   * @return how many were removed
+   * @return the number of records removed
    */
   int clear(int max) {
     int removed = 0;
@@ -304,9 +305,9 @@ final class TreeChange extends Tree {
   }
 
   /**
-   * With one of its names in another directory.
+   * Returns the inode with its parent updated after one of its links has moved.
    *
-   * @param from 0 where that is not known
+   * @param from 0 if unknown
    */
   InodeRecord moved(InodeRecord r, long from, long to) {
     namesChange(r);

@@ -9,10 +9,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A tree is a directory with a quota or a key of its own. Each inode below it says so, has that
- * from its directory when it is made, and keeps it: nothing is moved or linked out of a tree,
- * except for {@link BoundaryLinks}. What was there before is told by a client that walks through
- * it.
+ * Tags existing inodes as members of a subtree, which is a directory with a quota or a restricted
+ * key. A client walks the subtree and lists them. New inodes inherit the tags from their directory,
+ * and keep them: nothing is moved or linked out of a subtree, except for {@link BoundaryLinks}.
  */
 record Trees(TreeChange tree) {
   /** See {@link VolumeCommand.Enclose}. */

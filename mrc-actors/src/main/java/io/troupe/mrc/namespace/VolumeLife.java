@@ -11,11 +11,11 @@ import io.troupe.actors.volume.VolumePolicy;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** A volume comes and goes. */
+/** Initializes, reopens and removes a volume's partition. */
 record VolumeLife(TreeChange tree, FileTime now) {
   /**
-   * More than files can be made within the longest interval between two syncs; enough of the 2^48
-   * are left for 67 million starts.
+   * Exceeds the number of files that can be created within the longest sync interval. The 2^48
+   * serials last for 67 million starts.
    */
   static final long PASSED_SERIALS = 1L << 22;
 
@@ -53,11 +53,11 @@ record VolumeLife(TreeChange tree, FileTime now) {
   }
 
   /**
-   * Goes on behind the numbers of files that a loss of power may have taken: OSDs may have objects
-   * of them, and clients may have them open.
+   * Skips the inode numbers of files that a power failure may have lost. OSDs may hold their
+   * objects, and clients may have them open.
    *
-   * @param mayLose whether changes from now on may be lost
-   * @return whether anything changes
+   * @param mayLose whether future changes may be lost
+   * @return whether a record was changed
    */
   boolean passSerials(boolean mayLose) {
     Optional<Head> head = tree.head();
@@ -68,7 +68,7 @@ record VolumeLife(TreeChange tree, FileTime now) {
     return true;
   }
 
-  /** Names begin at the root: where it has none, nobody finds anything in the volume. */
+  /** Marks an empty volume for removal. If the root has no entries, nothing is reachable. */
   Result<Done> retire() {
     Optional<Head> head = tree.head();
     if (head.isEmpty() || tree.inode(FileId.ROOT_INODE).isEmpty()) {
@@ -91,9 +91,9 @@ record VolumeLife(TreeChange tree, FileTime now) {
   }
 
   /**
-   * Removes a part of everything.
+   * Deletes some of the partition's records.
    *
-   * @return whether records are left; garbage is not counted
+   * @return whether records may be left, apart from garbage
    */
   boolean destroyStep(int maxRecords) {
     Optional<Head> head = tree.head();

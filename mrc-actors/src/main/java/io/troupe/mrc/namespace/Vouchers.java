@@ -16,19 +16,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Room that writers get before they use it. It counts as taken until the file has grown into it, or
- * it is returned.
+ * Reserves quota for writers. A voucher counts as consumed until the file has grown into it or the
+ * writer returns it.
  */
 public final class Vouchers {
-  /** Its writer returns one within seconds, unless it is gone. */
+  /** A live writer returns a voucher within seconds. */
   private static final Duration FORGOTTEN = Duration.ofMinutes(10);
 
   private static final long MOST_SPARE_BYTES = 64 << 20;
 
-  /** Of what is left one writer gets this part to spare. */
+  /** A writer's surplus is at most the remaining quota divided by this. */
   private static final int SPARE_PART = 4;
 
-  /** Of one file; more wait. */
+  /** The limit per file. Further writers wait. */
   private static final int MOST_WRITERS = 256;
 
   private final TreeChange tree;
@@ -101,7 +101,7 @@ public final class Vouchers {
     return Namespace.done();
   }
 
-  /** Whether a file has any. */
+  /** Whether the file has any vouchers. */
   public boolean exist(long inode) {
     return !accounts.records().vouchers(inode).isEmpty();
   }
@@ -134,7 +134,7 @@ public final class Vouchers {
     return true;
   }
 
-  /** Ends those of a file whose writers are gone; whether any is left. */
+  /** Expires the vouchers of a file's dead writers, and returns whether any voucher is left. */
   public boolean sweep(long inode, boolean mayBeOpen) {
     boolean isUsed = mayBeOpen || tree.isHanded(inode);
     List<QuotaRecords.Vouched> left =

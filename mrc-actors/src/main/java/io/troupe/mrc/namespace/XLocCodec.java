@@ -38,7 +38,7 @@ public final class XLocCodec {
     return out.array();
   }
 
-  /** Reads one, and leaves the buffer behind it. */
+  /** Decodes an xloc set and advances the buffer past it. */
   public static XLocSet decode(ByteBuffer in) {
     byte format = in.get();
     if (format != FORMAT) {

@@ -19,10 +19,12 @@ record Xattrs(TreeChange tree, FileTime now) {
   /** As XATTR_SIZE_MAX of {@code limits.h}. */
   static final int MAX_XATTR_BYTES = 64 << 10;
 
-  /** So many names of full length are the longest list that listxattr(2) gives, XATTR_LIST_MAX. */
+  /** This many names of maximum length fill XATTR_LIST_MAX, the limit of listxattr(2). */
   static final int MAX_XATTRS = 256;
 
-  /** Names and values of one inode: every set looks at all of them, and a delete removes them. */
+  /**
+   * Limits an inode's names and values, since every set scans them and a delete removes them all.
+   */
   static final int MAX_XATTRS_BYTES = 256 << 10;
 
   Result<Done> setXattr(long inode, Name name, byte[] value, XattrMode mode) {
@@ -62,7 +64,7 @@ record Xattrs(TreeChange tree, FileTime now) {
     return Namespace.done();
   }
 
-  /** The mode says the same; one that says all needs no list beside it. */
+  /** Sets an ACL and updates the mode. An ACL that is equivalent to the mode is not stored. */
   private Result<Done> setAcl(InodeRecord r, Name name, byte[] value) {
     Attributes a = r.attributes();
     Optional<Acl> acl = Acl.decode(value);
@@ -97,7 +99,7 @@ record Xattrs(TreeChange tree, FileTime now) {
       return Result.failed(Errno.ERANGE);
     }
     if (tree.xattr(inode, name).isEmpty()) {
-      // Without a list the mode says all, as if there had been one.
+      // Without a stored ACL the mode acts as one, so its removal succeeds.
       return Acl.isName(name) ? Namespace.done() : Result.failed(Errno.ENODATA);
     }
     tree.removeXattr(inode, name);

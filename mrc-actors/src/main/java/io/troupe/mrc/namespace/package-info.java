@@ -1,6 +1,6 @@
 /**
- * The namespace of a volume as records, and the operations on it: no Pekko, no clock, no I/O. Start
- * with {@link io.troupe.mrc.namespace.Namespace}; formats stand in the {@code *Codec} classes.
+ * A volume's namespace as records, and the operations on it, without Pekko, clock or I/O. Start
+ * with {@link io.troupe.mrc.namespace.Namespace}; the {@code *Codec} classes describe the formats.
  */
 @NullMarked
 package io.troupe.mrc.namespace;

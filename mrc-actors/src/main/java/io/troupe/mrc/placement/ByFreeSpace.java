@@ -10,21 +10,21 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Weighted rendezvous hashing: each OSD draws a number from its uuid and the inode, scaled by its
- * free space, and the highest win. So files spread by free space, and a fuller OSD only loses
- * files, it does not shuffle the others'. The space of one that is busy counts less.
+ * Places files by weighted rendezvous hashing. Each OSD's score is a hash of its UUID and the
+ * inode, scaled by its free space, and the highest scores win. An OSD that fills up only loses
+ * files, without reshuffling the others. A busy OSD has a lower weight.
  */
 public final class ByFreeSpace implements PlacementPolicy {
   /** With less than this an OSD counts as full. */
   private static final long MIN_FREE_BYTES = 1 << 20;
 
   /**
-   * The busiest gets so many times fewer files than an idle one with as much room. Not none: load
-   * is some seconds old, and all MRCs would turn to the same idle OSD.
+   * Divides the weight of the busiest OSD. It still gets some files: load reports are seconds old,
+   * and all MRCs would otherwise choose the same idle OSD.
    */
   private static final double BUSIEST_FEWER = 4;
 
-  /** Any disk does so much: where all do less, their differences matter less. */
+  /** Any disk sustains this rate. If all OSDs are below it, load differences count less. */
   private static final int BUSY_MIB_PER_SECOND = 64;
 
   @Override

@@ -5,14 +5,14 @@ import io.troupe.actors.id.PartitionId;
 import java.util.Arrays;
 
 /**
- * The directories of the upper levels are spread evenly, by their parent and name; what is below
- * stays with its parent, so that whoever works in one subtree works with one partition.
+ * Spreads the directories of the top levels over the partitions by a hash of parent and name.
+ * Deeper directories stay with their parent, so that work within a subtree involves one partition.
  *
- * @param partitions of the volume
+ * @param partitions the volume's partition count
  * @param levels 0..{@value #MAX_LEVELS}: how many levels below the root are spread
  */
 public record ByLevels(int partitions, int levels) implements DirectoryPlacement {
-  /** Of a directory that lies deeper, its partition does not know how deep. */
+  /** A partition cannot determine the depth of deeper directories. */
   public static final int MAX_LEVELS = 2;
 
   public ByLevels {

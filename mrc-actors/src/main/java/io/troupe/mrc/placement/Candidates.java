@@ -9,11 +9,11 @@ import io.troupe.mrc.placement.PlacementPolicy.Candidate;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Where content can go by what the directory says now. Pure. */
+/** Selects the OSDs and replica sets in a DIR view that can receive data. Pure. */
 public final class Candidates {
   private Candidates() {}
 
-  /** Single OSDs for one copy, sets of so many OSDs for more. */
+  /** Returns single OSDs for one replica, and otherwise the replica sets of that size. */
   public static List<Candidate> of(DirectoryView view, int replicas) {
     return replicas == 1
         ? view.online(Role.OSD).stream()
@@ -28,7 +28,7 @@ public final class Candidates {
         : sets(view, replicas);
   }
 
-  /** Whether what lies there has so many copies, and may stay there. */
+  /** Whether data on this OSD or set has the given replica count and may stay there. */
   public static boolean has(DirectoryView view, OsdId osd, int replicas) {
     return osd.isSet()
         ? view.set(osd.set()).filter(s -> s.replicas().size() == replicas).isPresent()
@@ -36,8 +36,8 @@ public final class Candidates {
   }
 
   /**
-   * Those that have begun, of so many members of which most are there; all of them have to have
-   * room.
+   * Returns the initialized sets of this size with a majority online. A set's free space is the
+   * minimum of its online members, excluding witnesses.
    */
   private static List<Candidate> sets(DirectoryView view, int replicas) {
     List<Candidate> candidates = new ArrayList<>();

@@ -3,27 +3,24 @@ package io.troupe.mrc.placement;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 
-/**
- * Chooses the partition of a new directory, where the files made in it will be, too. Pure: the same
- * arguments, the same choice.
- */
+/** Chooses the partition of a new directory, and thus of the files in it. Deterministic. */
 public interface DirectoryPlacement {
-  /** All in one partition. */
+  /** Keeps each directory in its parent's partition. */
   DirectoryPlacement WITH_PARENT = (depth, parent, name) -> PartitionId.numberOf(parent);
 
   /**
-   * The number of the partition.
+   * Returns the new directory's partition number.
    *
-   * @param depth how deep the parent lies: 0 for the root, 1 for those in it, 2 for all others
+   * @param depth the parent's depth: 0 for the root, 1 for its children, 2 for all others
    */
   int place(int depth, long parent, Name name);
 
-  /** How many the volume has. */
+  /** Returns the volume's partition count. */
   default int partitions() {
     return 1;
   }
 
-  /** Whether one that is made so deep may come into another partition than its parent. */
+  /** Whether the subdirectories of a parent at this depth may be placed in other partitions. */
   default boolean spreads(int depth) {
     return !equals(WITH_PARENT);
   }

@@ -3,14 +3,14 @@ package io.troupe.mrc.placement;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.XLocSet;
 
-/** Says on which OSDs the content of a new file goes, by what is known of them now. */
+/** Chooses the OSDs for a new file's data from the current cluster state. */
 @FunctionalInterface
 public interface FilePlacement {
   /**
-   * Chooses them.
+   * Chooses the OSDs.
    *
-   * @param inode of the new file
-   * @param replicas on how many OSDs its directory wants it; 0: as the volume has it
+   * @param inode the new file
+   * @param replicas the directory's replica count; 0 for the volume's default
    */
   Result<XLocSet> place(long inode, int replicas);
 }

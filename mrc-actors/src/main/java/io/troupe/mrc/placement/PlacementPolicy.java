@@ -6,17 +6,17 @@ import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import java.util.List;
 
-/** Chooses the OSDs of a new file. Pure: the same arguments, the same choice. */
+/** Chooses the OSDs of a new file. Deterministic. */
 public interface PlacementPolicy {
   /**
-   * An OSD that could be chosen.
+   * An eligible OSD.
    *
-   * @param freeBytes as it said last
-   * @param loadMibPerSecond what its disk has lately read and written; of a set that of the busiest
+   * @param freeBytes the free space in its last report
+   * @param loadMibPerSecond its recent disk throughput; for a replica set that of the busiest
    *     member, since each write goes to all
    */
   record Candidate(OsdId osd, long freeBytes, int loadMibPerSecond) {
-    /** One that has nothing to do. */
+    /** Creates an idle candidate. */
     public Candidate(OsdId osd, long freeBytes) {
       this(osd, freeBytes, 0);
     }
@@ -25,10 +25,10 @@ public interface PlacementPolicy {
   /**
    * Chooses distinct OSDs, in stripe order.
    *
-   * @param candidates those that are online
-   * @param inode of the new file; spreads files over OSDs
-   * @return EAGAIN where fewer are online than the width asks for, since others may be back soon;
-   *     ENOSPC where those have no room
+   * @param candidates the online OSDs
+   * @param inode the new file, whose number spreads files over OSDs
+   * @return EAGAIN if fewer OSDs are online than the stripe width, since others may return soon;
+   *     ENOSPC if too few have free space
    */
   Result<XLocSet> place(StripingPolicy striping, List<Candidate> candidates, long inode);
 }

@@ -1,4 +1,4 @@
-/** Which OSDs hold a new file. */
+/** Placement policies, which choose the OSDs of a new file and the partition of a new directory. */
 @NullMarked
 package io.troupe.mrc.placement;
 

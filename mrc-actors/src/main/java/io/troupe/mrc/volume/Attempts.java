@@ -8,16 +8,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** What is known in memory of changes that clients may ask for again. */
+/** The in-memory state that deduplicates clients' retries. */
 final class Attempts {
-  /** Places of clients; what is forgotten costs an open that ends with its session only. */
+  /** The number of client slots tracked. Evicting one can leak an open until its session ends. */
   private static final int MAX_COUNTED = 100_000;
 
   private record Place(UUID client, int number) {}
 
   private final Map<OperationId, QueuedChange<?>> waiting = new HashMap<>();
 
-  /** Of each place, the last change whose open was counted. */
+  /** The last operation of each slot whose open was counted. */
   private final Map<Place, Long> counted =
       new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1;
@@ -29,8 +29,9 @@ final class Attempts {
       };
 
   /**
-   * Whether another attempt waits for its batch, which answers for this one, too. One that is in a
-   * batch does not: if it changes nothing, nothing will tell of it to an attempt that comes later.
+   * Merges a retry into a queued attempt, and returns whether there was one. An attempt that is
+   * already in a batch cannot be joined: if it changes nothing, it stores no outcome for later
+   * ones.
    */
   boolean join(QueuedChange<?> attempt, Instant now) {
     QueuedChange<?> earlier = attempt.id().map(waiting::get).orElse(null);
@@ -59,7 +60,7 @@ final class Attempts {
     return last != null && last >= id.get().number();
   }
 
-  /** Whether the open of a change is to be counted: once, however often it is answered. */
+  /** Marks the operation's open as counted, and returns false if it already was. */
   boolean countsOpen(Optional<OperationId> id) {
     if (wasCounted(id)) {
       return false;

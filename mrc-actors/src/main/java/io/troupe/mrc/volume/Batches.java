@@ -31,37 +31,37 @@ import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Changes of a partition on their way to the disk. They collect while a batch is being persisted;
- * then all that have collected are one batch: each is validated against the records and what those
- * before it changed, one event carries the outcome, and all are answered when it is durable.
+ * Group commit for a partition. Changes queue up while a batch is being persisted, and then form
+ * the next batch. Each is validated against the records and the preceding changes, one event
+ * carries the result, and all are answered when it is committed.
  *
- * <p>The records count only while it is certain that no batch is on its way to them: not at the
- * begin, when a Volume before this one may have left one, and not after a persist that failed,
- * since what fails by time alone is committed later all the same. {@link #recovered} ends both.
+ * <p>The records must not be read while a batch with an unknown outcome may be in flight: at
+ * startup, since a previous Volume may have left one, and after a failed persist, since a write
+ * that timed out may still commit. {@link #recovered} ends both states.
  *
- * <p>One thread, no I/O: that is the {@link Port}'s.
+ * <p>Single-threaded; all I/O goes through the {@link Port}.
  */
 final class Batches {
-  /** The way to the disk. */
+  /** Persists batches. */
   interface Port {
     Room room();
 
-    /** Has a batch written; {@link #committed} or {@link #failed} follows. */
+    /** Starts writing a batch; {@link #committed} or {@link #failed} follows. */
     void commit(VolumeEvent event);
 
-    /** What transactions hold may have changed in the records. */
+    /** The transaction lock records may have changed. */
     void holdsChanged();
 
-    /** The objects of these files may go. */
+    /** The objects of these files may be deleted. */
     void discarded(List<Tree.Garbage> files);
   }
 
-  /** Finds room of a quota. */
+  /** Obtains quota from other partitions. */
   interface Lender {
-    /** Answers later, once: the change is tried anew then. */
+    /** Requests the missing quota. Replies once, asynchronously, and the change is then retried. */
     void find(Lack lack, Consumer<Lent.Verdict> answer);
 
-    /** The partition has taken more than it had, by a chown: the others are to have that less. */
+    /** Deducts this partition's overdraft, for example after a chown, from the others' quota. */
     void settle(Account account);
 
     /** Runs an action after {@link QueuedChange#ROOM_PAUSE}, with the elapsed milliseconds. */
@@ -71,14 +71,14 @@ final class Batches {
     default void orphaned(long inode) {}
   }
 
-  /** What batches have to know of open files, and tell. */
+  /** The queries and notifications about open files that batches need. */
   interface Openers {
     /** The next batch is being built. */
     void batchBegins();
 
     boolean mayBeOpen(long inode);
 
-    /** These files go when the batch under way is durable. */
+    /** These files are deleted when the batch in flight commits. */
     void goWithBatch(Set<Long> inodes);
 
     /** A file that may be open has lost its last name. */
@@ -106,29 +106,29 @@ final class Batches {
   private List<QueuedChange<?>> inFlight = List.of();
   private List<Runnable> answers = List.of();
 
-  /** The batch under way changes what transactions hold. */
+  /** Whether the batch in flight changes transaction locks. */
   private boolean holdsChange;
 
   private boolean certain;
   private boolean building;
   private Optional<LongConsumer> relinked = Optional.empty();
 
-  /** As many as wait for the lease before. */
+  /** The same limit as for requests that wait for the lease. */
   private static final int MAX_WAITING = 10_000;
 
   private record Waiting(Runnable action, Optional<Consumer<String>> refuse, Instant since) {}
 
-  /** What waits until the records are certain. */
+  /** The actions that wait for recovery. */
   private List<Waiting> waiting = new ArrayList<>();
 
   /** Batches written by any Volume of this partition, as far as it is known. */
   private long written;
 
   /**
-   * None yet, and nothing certain.
+   * Creates a batcher that waits for recovery.
    *
-   * @param placing the OSDs of a new file
-   * @param announced is run when there are new notices
+   * @param placing chooses the OSDs of a new file
+   * @param announced runs when the change feed has new notices
    */
   Batches(
       PartitionId partition,
@@ -161,17 +161,17 @@ final class Batches {
     this.damage = new Damage(partition);
   }
 
-  /** From the next batch on. */
+  /** Takes effect with the next batch. */
   void goBy(MetadataDurability durability) {
     lag.goBy(durability);
   }
 
-  /** From the next batch on; see {@link NamespaceChange#noteParents}. */
+  /** Takes effect with the next batch; see {@link NamespaceChange#noteParents}. */
   void noteParents(LongConsumer listener) {
     relinked = Optional.of(listener);
   }
 
-  /** Names the batch that is on its way to the disk, if any. */
+  /** Returns the number of the batch in flight, if any. */
   OptionalLong underWay() {
     return inFlight.isEmpty() ? OptionalLong.empty() : OptionalLong.of(written);
   }
@@ -180,18 +180,18 @@ final class Batches {
     return inFlight.isEmpty() && pending.isEmpty() && waiting.isEmpty();
   }
 
-  // ---- whether the records count
+  // ---- recovery
 
-  /** Whether the records count now. */
+  /** Whether the records may be read. */
   boolean areCertain() {
     return certain;
   }
 
   /**
-   * Does something that reads records, as soon as they are certain.
+   * Runs an action that reads records, as soon as recovery is complete.
    *
-   * @param refuse told why it will not be done, for somebody who does not wait for long and asks
-   *     again; what nobody asks again for is always done
+   * @param refuse receives the reason if the action is dropped, for callers that time out and
+   *     retry; if empty, the action always runs
    */
   void whenCertain(Runnable action, Optional<Consumer<String>> refuse) {
     if (certain) {
@@ -208,9 +208,9 @@ final class Batches {
   }
 
   /**
-   * Nothing is on its way to the records any more.
+   * Completes recovery: no write is in flight any more.
    *
-   * @param highest how many batches were ever written: tells whether one that failed is among them
+   * @param highest the number of batches ever written, which shows whether the failed one was
    */
   void recovered(long highest) {
     boolean isWritten = highest > written;
@@ -223,7 +223,8 @@ final class Batches {
         answer();
       } else {
         Errno errno = port.room() == Room.NONE ? Errno.ENOSPC : Errno.EIO;
-        // Who may ask again does: an earlier attempt could still come, and do what has failed.
+        // Make the client retry: a delayed attempt could still apply the change after a final
+        // error.
         inFlight.forEach(
             o ->
                 o.fail(
@@ -245,19 +246,17 @@ final class Batches {
     next();
   }
 
-  /**
-   * The persist of the batch under way failed. Whether it is written is seen by {@link #recovered}.
-   */
+  /** Handles a failed persist. {@link #recovered} determines whether the batch was written. */
   void failed() {
     certain = false;
   }
 
   /**
-   * The batch under way was certainly not written. Whoever asks again is told why, or gets what
-   * there was room for.
+   * Handles a batch that was definitely not written. Retries learn the cause, or succeed if there
+   * is space.
    */
   void refused(String why) {
-    certain = false; // until there is another way to the disk
+    certain = false; // until a new committer has recovered
     inFlight.forEach(o -> o.fail(Errno.EAGAIN, why));
     ended();
   }
@@ -278,7 +277,7 @@ final class Batches {
     next();
   }
 
-  /** What is asked for meanwhile has its turn in the same loop: two batches would have one base. */
+  /** Builds batches without reentrancy, since two batches must not be based on the same state. */
   private void next() {
     if (!building) {
       building = true;
@@ -294,7 +293,7 @@ final class Batches {
     while (certain && inFlight.isEmpty() && !pending.isEmpty()) {
       if (!tenure.mayChange()) {
         failPending(Errno.EAGAIN, "partition " + partition + " has lost its lease");
-        continue; // with what was asked for when these were told
+        continue; // the failure callbacks may have queued more changes
       }
       Instant now = clock.instant();
       Room room = port.room();
@@ -339,7 +338,7 @@ final class Batches {
         }
         batchAnswers.add(answer.get());
         batch.add(operation);
-        reclaims &= room != Room.THERE || operation.reclaims(); // a refusal takes no room
+        reclaims &= room != Room.THERE || operation.reclaims(); // a refusal needs no space
         sync |= operation.syncs();
       }
       if (spoilt) {
@@ -375,13 +374,16 @@ final class Batches {
     guarded(() -> batchAnswers.addFirst(grants.claims().save(change::recordClaims)));
   }
 
-  /** Who held alone what it rests on has handed over, or room was looked for. */
+  /** Requeues a change after an exclusive holder has flushed, or a quota request has ended. */
   private void resume(QueuedChange<?> operation) {
     pending.add(operation);
     next();
   }
 
-  /** Another one has changed something before it met a record that is not to be had now. */
+  /**
+   * Discards the batch and requeues its changes, because a blocked or failed change may have
+   * modified the overlay.
+   */
   private void beginAnew(List<QueuedChange<?>> others) {
     for (QueuedChange<?> operation : others.reversed()) {
       attempts.waits(operation);
@@ -397,7 +399,7 @@ final class Batches {
     return changes;
   }
 
-  /** The batch under way was committed. */
+  /** Handles the commit of the batch in flight. */
   void committed() {
     written++;
     lag.committed();
@@ -408,7 +410,9 @@ final class Batches {
     next();
   }
 
-  /** What the answers ask for waits until all are given: the next batch has to know all opens. */
+  /**
+   * Runs all replies before any change that they queue, since the next batch must know all opens.
+   */
   private void answer() {
     answers.forEach(this::guarded);
     ended();
@@ -418,7 +422,7 @@ final class Batches {
     try {
       answer.run();
     } catch (StoreException e) {
-      damage.met(e); // the others are waited for, too; who hears nothing asks again
+      damage.met(e); // the other replies must still run; the unanswered client retries
     }
   }
 
@@ -437,9 +441,9 @@ final class Batches {
     refused.forEach(o -> o.fail(errno, detail));
   }
 
-  /** Whatever becomes of the batch under way, nobody is told any more. */
+  /** Fails all requests with EAGAIN, regardless of the outcome of the batch in flight. */
   void giveUp(String why) {
-    certain = false; // nothing begins any more
+    certain = false; // prevents new batches
     inFlight.forEach(o -> o.fail(Errno.EAGAIN, why));
     while (!pending.isEmpty()) {
       failPending(Errno.EAGAIN, why);

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** What clients' changes do, and how they are answered. */
+/** Turns a client's command into a {@link QueuedChange} that applies it and sends the reply. */
 final class ChangeRules {
   private final Opens opens;
   private final Neighbours neighbours;
@@ -31,9 +31,9 @@ final class ChangeRules {
   }
 
   /**
-   * The operation of a command.
+   * Returns the change for a command.
    *
-   * @param attempt where its client may ask for it again
+   * @param attempt present if the client may retry
    */
   QueuedChange<?> operation(VolumeCommand.Change change, Optional<Attempt> attempt) {
     long asked = neighbours.asked();
@@ -150,7 +150,7 @@ final class ChangeRules {
 
   private Result<Attributes> reportSize(
       VolumeCommand.ReportSize c, Optional<Attempt> attempt, NamespaceChange n) {
-    // Who cannot tell the time of this clock stamps its writes by another one.
+    // A client that does not know the MRC's clock stamps its writes with a different one.
     boolean isComparable = attempt.filter(a -> a.untilMicros() != 0).isPresent();
     Optional<FileTime> mtime =
         isComparable && touched.isSince(c.inode(), c.mtime())
@@ -159,7 +159,7 @@ final class ChangeRules {
     Result<Attributes> result =
         n.reportSize(c.inode(), c.truncateEpoch(), c.sizeBytes(), mtime, c.clearPrivileges());
     if (result instanceof Result.Failed<Attributes> f && f.errno() == Errno.EAGAIN) {
-      if (c.handsBack()) { // the truncate waits for this, and has said how far the file reaches
+      if (c.handsBack()) { // the truncate waits for this report, and has set the size
         return Result.failed(Errno.ESTALE, "inode " + c.inode() + " is being truncated");
       }
       opens.toCut(c.inode());

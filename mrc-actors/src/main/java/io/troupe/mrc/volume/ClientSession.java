@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** What one partition knows of a durable session; {@link Sessions} has the rules. */
+/** One partition's state of a durable session; {@link Sessions} has the logic. */
 final class ClientSession {
-  /** The intent to have a lock record; a new instance for each time that it is wanted. */
+  /** A requested lock record. Each request after an unlock creates a new instance. */
   static final class LockRecord {
     boolean isStored;
   }
@@ -29,13 +29,13 @@ final class ClientSession {
   /** Files that are to have a record. */
   final Set<Long> recorded = new HashSet<>();
 
-  /** Those of them on which the session may have locks. */
+  /** The recorded files on which the session may have locks. */
   final Map<Long, LockRecord> locked = new HashMap<>();
 
   /** Files whose record has to be written or deleted. */
   final Set<Long> dirty = new LinkedHashSet<>();
 
-  /** Under which the opens and locks are counted. */
+  /** The actor under which the opens and locks are counted. */
   Optional<ActorRef<SessionEvent>> actor = Optional.empty();
 
   long epoch;

@@ -19,28 +19,28 @@ import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 
 /**
- * Persists the batches of one Volume, one at a time. A failed persist stops it; the Volume watches
- * it and starts another. Recovery replays nothing, since the events' effect is in the records; it
- * waits for what an earlier committer had under way, and learns the last sequence number.
+ * Persists the batches of one Volume, one at a time. A failed persist stops the committer, and the
+ * Volume starts another. Recovery replays nothing, since the records already reflect the events; it
+ * waits for an earlier committer's writes in flight, and reads the last sequence number.
  */
 final class Committer extends EventSourcedBehavior<Committer.Commit, VolumeEvent, CommitterState> {
   /** How many events are kept for readers of the event stream, at least. */
   private static final int KEPT_EVENTS = 1_000;
 
-  /** Persist, then tell. */
+  /** Persists a batch and then notifies the Volume. */
   record Commit(VolumeEvent event) {}
 
-  /** What the Volume is told. */
+  /** A notification to the Volume. */
   sealed interface Told {}
 
   /**
-   * Nothing is under way any more of what was given to the journal before.
+   * No earlier journal write is still in flight.
    *
-   * @param highest how many events were ever written
+   * @param highest the number of events ever written
    */
   record Recovered(long highest) implements Told {}
 
-  /** It is as durable as its event asks for. */
+  /** The batch is committed with the durability that its event requires. */
   record Committed() implements Told {}
 
   private final ActorContext<Commit> context;
@@ -98,7 +98,7 @@ final class Committer extends EventSourcedBehavior<Committer.Commit, VolumeEvent
     return (state, event) -> state;
   }
 
-  /** A batch is committed under no epoch but that in which its base was read. */
+  /** Fences each batch with the epoch under which it was built. */
   @Override
   public EventAdapter<VolumeEvent, Fenced> eventAdapter() {
     return new EventAdapter<>() {

@@ -3,5 +3,5 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.serialization.KryoSerializable;
 import io.troupe.lsm.pekko.Essential;
 
-/** The committer's state holds nothing: what it commits are records, not state of an actor. */
+/** The committer's persistent state, which is empty because all its effects are in the records. */
 public record CommitterState() implements KryoSerializable, Essential {}

@@ -16,11 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The other partitions of a volume as any node has them, this one where it does, for who reads the
- * copy of one partition and finds names that lead to others.
+ * Reads other partitions from any replica, preferably the local one, to resolve the remote entries
+ * that a relaxed read finds.
  *
  * @param maxAge see {@link VolumeCommand.Relaxed}
- * @param timeout of one question
+ * @param timeout the timeout of one request
  */
 public record Copies(Entities entities, Registry registry, Duration maxAge, Duration timeout)
     implements Names.Others {
@@ -52,7 +52,7 @@ public record Copies(Entities entities, Registry registry, Duration maxAge, Dura
     return registry.view().partition(partition);
   }
 
-  /** Who keeps a partition alone has the newest there is. */
+  /** An unreplicated partition is always current, so it gets a plain read. */
   private VolumeCommand asked(PartitionId partition, VolumeCommand.Read read) {
     return record(partition).filter(PartitionRecord::isReplicated).isPresent()
         ? new VolumeCommand.Relaxed(maxAge, read)

@@ -7,13 +7,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records that the disk does not give back. Who needs one of them is told so; for all others the
- * partition goes on.
+ * Reports unreadable records. Only the requests that need them fail; the partition keeps serving.
  */
 final class Damage {
   private static final Logger LOG = LoggerFactory.getLogger(Damage.class);
 
-  /** Who looks through a directory meets the same block again and again. */
+  /** Limits logging, since a directory scan hits the same block repeatedly. */
   private static final long QUIET_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final PartitionId partition;
@@ -24,9 +23,9 @@ final class Damage {
   }
 
   /**
-   * What to tell whoever has met it.
+   * Logs the failure, and returns the message for the client.
    *
-   * @throws StoreException where it is not about some records alone
+   * @throws StoreException if the failure is not confined to individual records
    */
   String met(StoreException failure) {
     if (failure.kind() != StoreException.Kind.CORRUPT

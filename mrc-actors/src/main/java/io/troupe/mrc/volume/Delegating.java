@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a Volume does about delegations: carries out what {@link Grants} says, keeps the records
- * that name holders, and tells which subjects a read shows.
+ * Connects a Volume to its {@link Grants}: sends the recalls, maintains the holder records, and
+ * determines the cache keys that each read exposes.
  */
 final class Delegating implements Grants.Port {
   private static final Logger LOG = LoggerFactory.getLogger(Delegating.class);
@@ -78,7 +78,7 @@ final class Delegating implements Grants.Port {
     return grants;
   }
 
-  /** When the records count for the first time, before anything is answered. */
+  /** Loads the state after the first recovery, before any request is answered. */
   void begin() {
     grants.begin(namespace.holders());
     claims.load(namespace.claims());
@@ -111,7 +111,7 @@ final class Delegating implements Grants.Port {
             ticks = false;
             tickLater();
             OptionalLong now = underWay.get();
-            // While the disk stands still a holder cannot hand back, and is not to be given up.
+            // While the disk hangs, holders cannot flush and must not expire.
             if (now.isEmpty() || !now.equals(atLastTick)) {
               grants.tick();
               saveClaims();
@@ -146,8 +146,8 @@ final class Delegating implements Grants.Port {
   }
 
   /**
-   * Answered behind the change of the records: the next Volume waits for nobody who has left. The
-   * holder's allowances end with its term.
+   * Ends a delegation lease and the holder's allowances. The reply follows the commit, so that the
+   * next Volume does not wait for a client that has left.
    */
   void end(VolumeCommand.EndTerm c) {
     grants.end(c);
@@ -161,7 +161,7 @@ final class Delegating implements Grants.Port {
     session.tell(new SessionEvent.Recalled(partition, recall));
   }
 
-  /** Where it fails, the next Volume waits for it once, and tries again. */
+  /** If this commit fails, the next Volume waits for the holder once, and then retries. */
   @Override
   public void gone(long holder) {
     changes.accept(QueuedChange.reclaiming(n -> n.removeHolder(holder), result -> {}));
@@ -172,7 +172,7 @@ final class Delegating implements Grants.Port {
     sizes.released(holder);
   }
 
-  /** See {@link Grants#admits}; a listing shows more, see {@link #lists}. */
+  /** See {@link Grants#admits}. A listing exposes more keys, see {@link #lists}. */
   boolean admits(long reader, VolumeCommand.Read read, Runnable again) {
     if (read instanceof VolumeCommand.Lookup c && grants.holdsBack(reader, c.parent(), again)) {
       return false;
@@ -208,7 +208,10 @@ final class Delegating implements Grants.Port {
     };
   }
 
-  /** A commit that is seen between this look and the answer changes the name, and is waited for. */
+  /**
+   * Returns a lookup's keys. A commit between this read and the reply changes the name's key too,
+   * so the reply waits for it.
+   */
   private List<Long> subjects(VolumeCommand.Lookup c) {
     long name = c.name().isDots() ? c.parent() : Subjects.ofName(c.parent(), c.name());
     long target = c.name().length() > Name.MAX_BYTES ? 0 : namespace.target(c.parent(), c.name());
@@ -220,9 +223,9 @@ final class Delegating implements Grants.Port {
   }
 
   /**
-   * Has a page of a listing answered, or looked at again.
+   * Sends a page of a listing, or has it read again later.
    *
-   * @param hasWaited it was looked at before
+   * @param hasWaited whether the listing was blocked before
    */
   void lists(
       long reader,

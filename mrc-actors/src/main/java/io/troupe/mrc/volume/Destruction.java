@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Removes all that a partition has, some records at a time, and answers when it is done. */
+/** Deletes all of a partition's records in batches, and replies when it is done. */
 final class Destruction {
   /** Records removed per batch. */
   private static final int STEP = 200;
@@ -21,7 +21,6 @@ final class Destruction {
   private final ActorRef<Reaper.Command> reaper;
   private final List<ActorRef<Result<Done>>> askers = new ArrayList<>();
 
-  /** Not begun. */
   Destruction(
       Namespace namespace,
       Consumer<QueuedChange<?>> changes,
@@ -47,7 +46,6 @@ final class Destruction {
             result -> around.later(Duration.ZERO, () -> stepped(result))));
   }
 
-  /** Some records are gone, or could not be removed. */
   private void stepped(Result<Boolean> step) {
     if (step instanceof Result.Ok<Boolean>(Boolean recordsLeft)) {
       if (recordsLeft) {

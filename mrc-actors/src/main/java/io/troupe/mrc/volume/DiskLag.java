@@ -9,24 +9,21 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How far the disk may be behind what a partition has acknowledged: which batches wait for it.
+ * Decides which of a partition's batches are synced before they are acknowledged.
  *
- * <p>The log of the node is one: what is synced makes all durable that was committed before.
+ * <p>A node has one log, so a sync makes all earlier commits durable.
  */
 final class DiskLag {
-  /** Of the last batch. */
+  /** The durability of the last batch. */
   private MetadataDurability durability;
 
-  /** From the next one on. */
+  /** The durability from the next batch on. */
   private MetadataDurability wanted;
 
-  /**
-   * Something that was committed may not be on the disk; the first batch syncs what earlier
-   * entities left.
-   */
+  /** Whether a commit may be unsynced. The first batch syncs what earlier entities left. */
   private boolean behind;
 
-  /** Inode numbers that an earlier entity may have given away, and lost, are passed over. */
+  /** Whether the inode numbers that an earlier entity may have assigned and lost were skipped. */
   private boolean passed;
 
   private boolean passing;
@@ -37,25 +34,25 @@ final class DiskLag {
     this.wanted = durability;
   }
 
-  /** What the directory says of the volume now. */
+  /** Applies the volume's current setting from the DIR. */
   void goBy(MetadataDurability ofVolume) {
     wanted = ofVolume;
   }
 
   /**
-   * Whether its client may take a change for durable when it is answered: it may hear of another
-   * durability earlier or later than this node does, and one of an earlier version never.
+   * Whether the client may treat the reply as durable. It can learn of a new setting earlier or
+   * later than this node, and an older client never does.
    */
   static boolean isReliedOn(Attempt attempt) {
     return !attempt.durability().equals(Optional.of(MetadataDurability.INTERVAL));
   }
 
   /**
-   * A batch begins. The first one goes on behind the inode numbers that may have been lost: OSDs
-   * may have objects of them. That, and the first one with another durability, notes whether some
-   * may be lost from now on.
+   * Starts a batch. The first one skips inode numbers that may have been lost, since OSDs may hold
+   * their objects. That batch, and the first after a change of durability, record whether future
+   * commits may be lost.
    *
-   * @return whether it has to be synced for that
+   * @return whether the batch must therefore be synced
    */
   boolean begin(NamespaceChange change) {
     passed &= durability == wanted;
@@ -68,15 +65,15 @@ final class DiskLag {
     return passing;
   }
 
-  /** Whether a batch that changes nothing is committed all the same, for what was before it. */
+  /** Whether an empty batch must be committed in order to sync earlier ones. */
   boolean needsCommit(boolean sync) {
     return sync && behind;
   }
 
   /**
-   * The event of a batch.
+   * Returns the event for a batch.
    *
-   * @param sync somebody waits for the disk
+   * @param sync whether a change in it requires a sync
    */
   VolumeEvent event(Epoch epoch, List<RecordChange> changes, boolean reclaims, boolean sync) {
     syncing = sync || durability == MetadataDurability.ALWAYS;

@@ -11,11 +11,11 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.StashBuffer;
 
 /**
- * Requests that came before the Volume may serve. They wait no longer than their senders do: who
- * was told that a change failed must not find it done when the Volume begins, hours later.
+ * Holds requests that arrive before the Volume can serve. They wait no longer than their senders
+ * do, so that a change reported as failed is not applied when the Volume starts hours later.
  */
 final class Early {
-  /** Clients ask again each second, so that one that still waits has sent a younger request. */
+  /** Clients retry every second, so one that is still waiting has sent a newer request. */
   static final Duration KEPT = Duration.ofSeconds(5);
 
   private record Kept(VolumeCommand command, Instant since) implements VolumeCommand.Local {}
@@ -39,7 +39,7 @@ final class Early {
     }
   }
 
-  /** To be called now and then while the Volume waits. */
+  /** Refuses expired requests. Call periodically while the Volume waits. */
   void dropOld() {
     Instant oldest = clock.instant().minus(KEPT);
     List<Kept> all = new ArrayList<>(stash.size());
@@ -59,7 +59,7 @@ final class Early {
     }
   }
 
-  /** Gives the Volume that serves now what still counts, before anything else. */
+  /** Delivers the unexpired requests to the serving behavior, before any other message. */
   Behavior<VolumeCommand> replay(Behavior<VolumeCommand> serving) {
     dropOld();
     return stash.unstash(

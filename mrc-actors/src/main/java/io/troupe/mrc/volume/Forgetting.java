@@ -6,15 +6,15 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Forgets what old changes came to, some in each batch. */
+/** Deletes the stored outcomes of old changes, a page per batch. */
 final class Forgetting {
   /**
-   * A client asks again for seconds, and its messages may be on their way for as long as a node
-   * stands still. What it was answered is remembered for longer, whoever comes and goes.
+   * Clients retry for seconds, but a message can be delayed for as long as a node hangs. Outcomes
+   * are kept for longer, even after their clients have left.
    */
   private static final Duration REMEMBERED = Duration.ofDays(2);
 
-  /** Outcomes looked at per batch. */
+  /** Outcomes scanned per batch. */
   private static final int STEP = 1_000;
 
   private final Consumer<QueuedChange<?>> changes;
@@ -27,7 +27,7 @@ final class Forgetting {
     this.clock = clock;
   }
 
-  /** To be called now and then. */
+  /** Starts a sweep. Call periodically. */
   void begin() {
     step(Optional.empty());
   }
@@ -38,7 +38,7 @@ final class Forgetting {
         QueuedChange.<Optional<byte[]>>reclaiming(
             n -> Result.ok(n.forgetOutcomes(after, before, STEP)),
             result -> {
-              // What was refused is tried again at the next time.
+              // A failed step is left to the next sweep.
               if (result instanceof Result.Ok<Optional<byte[]>>(Optional<byte[]> seen)
                   && seen.isPresent()) {
                 around.later(Duration.ZERO, () -> step(seen));

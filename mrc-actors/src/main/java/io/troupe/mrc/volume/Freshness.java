@@ -3,28 +3,30 @@ package io.troupe.mrc.volume;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How old a copy of the partition's records may be. The master is asked for its position now and
- * then: once the copy has reached that, it has all that was acknowledged before the question. Times
- * are nanoseconds of one clock that never goes back; no clocks are compared.
+ * Bounds the staleness of a partition's replica. The master is periodically asked for its log
+ * position; a replica that has reached it has everything acknowledged before the request. Times are
+ * nanoseconds of the local monotonic clock, so no clocks are compared.
  */
 final class Freshness {
-  /** How far the master was at some time after it was asked. */
+  /** The master's position at some time after the request. */
   private record Mark(long askedAt, long position) {}
 
   private long position = -1;
 
-  /** The newest mark that the copy has reached. */
+  /** The newest master position that the replica has reached. */
   private @Nullable Mark reached;
 
-  /** The next one. It stays the goal until then: else a copy that follows closely never has one. */
+  /**
+   * The next target. It stays fixed until reached, or a slightly lagging replica would reach none.
+   */
   private @Nullable Mark next;
 
   private @Nullable Mark newest;
 
   /**
-   * The master has answered.
+   * Records the master's reply.
    *
-   * @param askedAt when the question was sent
+   * @param askedAt when the request was sent
    */
   void heard(long askedAt, long masterPosition) {
     newest = new Mark(askedAt, masterPosition);
@@ -34,7 +36,7 @@ final class Freshness {
     reached(position);
   }
 
-  /** The copy has come that far. */
+  /** Records the replica's own position. */
   void reached(long here) {
     position = here;
     if (newest != null && newest.position() <= here) {
@@ -47,7 +49,7 @@ final class Freshness {
     }
   }
 
-  /** Whether everything is there that was acknowledged so long ago. */
+  /** Whether the replica has everything that was acknowledged at least this long ago. */
   boolean isWithin(long maxAgeNanos, long now) {
     return reached != null && now - reached.askedAt() <= maxAgeNanos;
   }

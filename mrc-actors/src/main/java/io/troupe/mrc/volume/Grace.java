@@ -8,20 +8,19 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The time after a Volume's begin in which it does not know yet what its clients have open: they
- * notice that it began anew, and tell. Until then every file may be open, and none goes with its
- * last name.
+ * The period after a Volume starts, in which clients notice the restart and report their open
+ * files. Until it ends, every file counts as possibly open, and none is deleted with its last link.
  *
- * <p>Most of those that lose it meanwhile nobody has open. Their entities have not heard of them,
- * and are spared that.
+ * <p>Most files unlinked in this period are not open. They are tracked here, so that their File
+ * entities need not be started.
  */
 final class Grace {
-  /** About 6 MB; files beyond it take the longer way, by their entities. */
+  /** About 6 MB. Further files take the slower path through their entities. */
   static final int MAX_SPARED = 100_000;
 
   private final Set<Long> spared = new LinkedHashSet<>();
 
-  /** Files that were made since the begin: nobody can have something of them to tell. */
+  /** Files created since the start, for which no client has state to report. */
   private final Set<Long> made = new HashSet<>();
 
   private boolean over;
@@ -41,12 +40,12 @@ final class Grace {
     }
   }
 
-  /** Whether nobody has anything to tell of the file any more. */
+  /** Whether no more reports are expected for this file. */
   boolean isOverFor(long inode) {
     return over || made.contains(inode);
   }
 
-  /** The last name is gone of a file of which its entity knows nothing. */
+  /** Tracks an unlinked file whose entity has no state. */
   void spare(long inode) {
     if (!over && spared.size() < MAX_SPARED) {
       spared.add(inode);
@@ -57,12 +56,12 @@ final class Grace {
     return spared.contains(inode);
   }
 
-  /** The file is gone, or its entity may know of it now. */
+  /** Stops tracking a file, because it is deleted or its entity may now have state. */
   void forget(long inode) {
     spared.remove(inode);
   }
 
-  /** The first of those that are spared. */
+  /** Returns the oldest tracked orphans. */
   List<Long> some(int max) {
     List<Long> some = new ArrayList<>(Math.min(max, spared.size()));
     for (Iterator<Long> i = spared.iterator(); i.hasNext() && some.size() < max; ) {

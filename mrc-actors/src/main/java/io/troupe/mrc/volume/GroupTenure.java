@@ -8,9 +8,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Of the partition's master among several nodes. The epoch is that of the group's log, which
- * refuses what an older one proposes; the lease behind it says that the records here are the
- * newest.
+ * The leadership of a replicated partition's master. The epoch is that of the group's log, which
+ * refuses proposals from older epochs. The lease guarantees that the local records are current.
  */
 public final class GroupTenure implements Tenure {
   /**
@@ -26,17 +25,19 @@ public final class GroupTenure implements Tenure {
   private final BooleanSupplier handsOver;
   private final Clock clock;
 
-  /** Under which this node began to serve: what rests on records read since counts under it. */
+  /**
+   * The epoch in which this node began to serve. Records read since are valid only in that epoch.
+   */
   private Epoch begun = Epoch.NONE;
 
   /**
-   * Of this node's member.
+   * Creates the leadership of this node's member.
    *
-   * @param mastership as it is now
-   * @param room whether the group takes what needs some
-   * @param soon whether a member that has room is about to take over from one that has none
+   * @param mastership supplies the current mastership
+   * @param room whether the group accepts writes that need space
+   * @param soon whether a member with free space is about to take over from a full one
    * @param stepDown ends the mastership
-   * @param handsOver asks for another member to serve; whether one may in a moment
+   * @param handsOver asks another member to take over, and returns whether one may do so shortly
    */
   public GroupTenure(
       Supplier<Mastership> mastership,
@@ -103,7 +104,7 @@ public final class GroupTenure implements Tenure {
 
   @Override
   public boolean survivesFailure() {
-    if (continues(begun)) { // else another epoch is not to blame
+    if (continues(begun)) { // a later epoch is not responsible for the failure
       stepDown.run();
     }
     return false;

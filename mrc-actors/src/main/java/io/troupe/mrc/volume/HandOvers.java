@@ -24,9 +24,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** What a Volume does for holders that answer changes by themselves, and hand them over later. */
+/**
+ * The MRC's side of metadata write-back: grants exclusive delegations, reserves inode numbers, and
+ * replays flushed backlogs.
+ */
 final class HandOvers {
-  /** Their places are as old as the last of them. */
+  /** The OSDs are chosen with the reservation, so the choice ages until the last number is used. */
   private static final int RESERVED = 128;
 
   private final Namespace namespace;
@@ -86,7 +89,7 @@ final class HandOvers {
       return;
     }
     QueuedChange<Reserved> change = QueuedChange.growing(n -> reserve(c, n), c.replyTo()::tell);
-    // If a loss of power took the record, the key's new files would be refused.
+    // If a power failure lost the record, the key's new files would be refused.
     changes.accept(c.grant().isEmpty() ? change : change.synced());
   }
 
@@ -98,6 +101,8 @@ final class HandOvers {
   }
 
   /**
+   * Returns the change that replays a flushed batch.
+   *
    * @param auditedClient the client's name, if the volume has an audit log
    */
   QueuedChange<Taken> take(
@@ -107,7 +112,7 @@ final class HandOvers {
     grants.claims().heardFrom(c.holder());
     return QueuedChange.<Taken>reclaimingAndOpening(
             n -> {
-              made.clear(); // a batch may be begun anew
+              made.clear(); // the batch may be rebuilt
               opens.areAboutToBe(c.opens());
               Result<Taken> taken = n.take(c, new Sender(c.holder(), made, vouched), auditedClient);
               vouched.removeIf(inode -> !n.vouchers().exist(inode));
@@ -122,8 +127,7 @@ final class HandOvers {
                   .tell(
                       result instanceof Result.Failed<Taken> f && f.errno() != Errno.ESTALE
                           ? Result.failed(
-                              Errno.EAGAIN,
-                              f.detail()) // its holder has nothing else to do with them
+                              Errno.EAGAIN, f.detail()) // the holder can only resend the changes
                           : result.map(
                               t ->
                                   new Taken(
@@ -133,7 +137,7 @@ final class HandOvers {
         .leaving(taken -> List.copyOf(made));
   }
 
-  /** The holder of one batch, and the inodes that the batch has created and vouched for. */
+  /** The holder of one batch. Collects the inodes that the batch creates or issues vouchers for. */
   private final class Sender implements BacklogOwner {
     private final long holder;
     private final Set<Long> made;

@@ -12,17 +12,16 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
- * The way of batches to the journal, by one {@link Committer} after the other. What they tell comes
- * to the Volume as {@link Told}, their end as the signal of an actor that it watches.
+ * Sends batches to the journal through a {@link Committer}, and replaces a committer that stops.
+ * The Volume receives its notifications as {@link Told}, and its end as a termination signal.
  */
 final class Journal implements Batches.Port {
-  /** A disk that cannot be read is not asked without a pause. */
+  /** Prevents a busy loop on an unreadable disk. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
-  /** From the committer. */
+  /** Wraps a notification from the committer. */
   record Told(Committer.Told what) implements VolumeEntity.Upkeep {}
 
-  /** A committer is missing. */
   record Begin() implements VolumeEntity.Upkeep {}
 
   private final ActorContext<VolumeCommand> context;
@@ -34,10 +33,10 @@ final class Journal implements Batches.Port {
   private ActorRef<Committer.Commit> committer;
   private boolean recovered;
 
-  /** Of the batch under way. */
+  /** The changes of the batch in flight. */
   private List<RecordChange> written = List.of();
 
-  /** Batches may have been written that nobody told of. */
+  /** Whether batches may have been written without a notification. */
   private boolean unsure = true;
 
   Journal(
@@ -69,7 +68,7 @@ final class Journal implements Batches.Port {
     unsure = true;
   }
 
-  /** The committer has ended: another waits for what it left on its way. */
+  /** Starts a new committer, which waits for the writes that the old one left in flight. */
   void ended() {
     if (recovered) {
       begin();

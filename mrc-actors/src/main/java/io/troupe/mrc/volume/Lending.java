@@ -29,18 +29,17 @@ import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
- * Finds room of a quota that a partition lacks: the others {@linkplain Loans borrow} from the
- * first, which collects what they have to spare when it has too little. It refuses only behind
- * that.
+ * Rebalances quota between partitions. The others {@linkplain Loans borrow} from the first, which
+ * collects their unused quota when it runs short, and refuses a request only after that.
  */
 final class Lending implements Batches.Lender {
-  /** A recursive chown is settled in few rounds. */
+  /** Coalesces the overdrafts of a recursive chown into few rounds. */
   private static final Duration SETTLING = Duration.ofMillis(200);
 
   /** Longer than mounts take to return their allowances. Each search starts it again. */
   private static final Duration SCARCE = Duration.ofSeconds(3);
 
-  /** A request for a round, and what it lacks. */
+  /** A request that waits for a round, and the quota that it needs. */
   private record Waiter(Amount needed, Consumer<Lent.Verdict> answer) {}
 
   private final int self;
@@ -50,10 +49,10 @@ final class Lending implements Batches.Lender {
   private final Surroundings around;
   private final Consumer<QueuedChange<?>> changes;
 
-  /** Accounts of which a round is under way, with who waits for the next. */
+  /** The accounts with a running round, and the requests that wait for the next one. */
   private final Map<Account, List<Waiter>> next = new HashMap<>();
 
-  /** Who waits for the same as somebody has asked the first partition for. */
+  /** The waiters for each pending request to the first partition. */
   private final Map<Lack, List<Consumer<Lent.Verdict>>> borrowing = new HashMap<>();
 
   private final Set<Account> overdrawn = new HashSet<>();
@@ -62,7 +61,9 @@ final class Lending implements Batches.Lender {
   private final Map<Account, Integer> scarce = new HashMap<>();
 
   /**
-   * @param partitions how many the volume has
+   * Creates the rebalancer of one partition.
+   *
+   * @param partitions the volume's partition count
    */
   Lending(
       PartitionId partition,
@@ -103,12 +104,17 @@ final class Lending implements Batches.Lender {
     orphans.add(inode);
   }
 
-  /** Whether a change may be waiting for allowances to come back, so that none is to be granted. */
+  /**
+   * Whether a change may be waiting for allowances to be returned, so that no new ones are granted.
+   */
   boolean isScarce(Account account) {
     return scarce.containsKey(account);
   }
 
-  /** Returns what vouchers and allowances hold here. */
+  /**
+   * Returns the quota in local vouchers and allowances, and marks the account as scarce if there is
+   * any.
+   */
   private Amount wantedBack(Account account) {
     Amount vouched = records.balance(account).vouched();
     if (!vouched.isNone()) {
@@ -140,7 +146,7 @@ final class Lending implements Batches.Lender {
     }
   }
 
-  // ---- the others
+  // ---- in the other partitions
 
   private void borrow(Lack lack, Consumer<Lent.Verdict> answer) {
     List<Consumer<Lent.Verdict>> waiting = borrowing.computeIfAbsent(lack, l -> new ArrayList<>());
@@ -153,7 +159,7 @@ final class Lending implements Batches.Lender {
           borrowing.remove(lack);
           waiting.forEach(w -> w.accept(verdict));
         };
-    // What is returned counts once it is on the disk, which it is before anybody is told.
+    // Report only returns that are durable.
     commit(
         n -> n.accounts().records().balance(lack.account()).given(),
         all,
@@ -191,7 +197,7 @@ final class Lending implements Batches.Lender {
             .synced());
   }
 
-  // ---- the first
+  // ---- in the first partition
 
   void lend(VolumeCommand.Borrow c) {
     Consumer<Lent.Verdict> failed = verdict -> c.refuse(Errno.EAGAIN, "the loan is not noted");
@@ -207,7 +213,7 @@ final class Lending implements Batches.Lender {
                                 lent.verdict() == Lent.Verdict.GIVEN
                                     ? lent
                                     : new Lent(lent.total(), otherwise))));
-    // What a round has just collected is not to be spared out again.
+    // Quota that a round has just collected must not be lent out again as surplus.
     int spareParts = next.containsKey(c.account()) ? 0 : 2 * partitions;
     commit(
         n -> n.loans().lend(c, spareParts),
@@ -222,10 +228,10 @@ final class Lending implements Batches.Lender {
   }
 
   /**
-   * Has all room here that nobody had taken when this was asked.
+   * Collects all quota that is unused at the time of this call.
    *
-   * @param needed 0 of what is not lacking
-   * @param answer is told what it means if that is too little
+   * @param needed 0 for a resource that is not exhausted
+   * @param answer receives the result that applies if the collected quota is insufficient
    */
   void collect(Account account, Amount needed, Consumer<Lent.Verdict> answer) {
     Waiter waiter = new Waiter(needed, answer);
@@ -295,7 +301,9 @@ final class Lending implements Batches.Lender {
     }
 
     /**
-     * @param vouched what vouchers, allowances and recent orphans hold in all partitions; empty if
+     * Ends the round and answers its waiters.
+     *
+     * @param vouched the quota in all partitions' vouchers, allowances and recent orphans; empty if
      *     unknown
      */
     private void end(Optional<Amount> vouched) {
@@ -317,7 +325,7 @@ final class Lending implements Batches.Lender {
     }
   }
 
-  /** Goes on when the change, and all that it has read, is on the disk. */
+  /** Continues when the change, and everything that it has read, is durable. */
   private <T> void commit(
       Function<NamespaceChange, T> change, Consumer<Lent.Verdict> failed, Consumer<T> done) {
     changes.accept(

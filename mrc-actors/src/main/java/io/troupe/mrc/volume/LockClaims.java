@@ -25,19 +25,19 @@ import java.util.function.LongPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Which client tells whose the locks of a file are: one at a time, as long as it has the file open.
- * Two that answer for themselves would both give the same lock away. Where a second one wants some,
- * the first tells what it has, and from then on they are told from here ({@link SharedLocks}).
+ * Decides who arbitrates each file's locks. One client at a time may claim them and grant them
+ * locally while it has the file open; two could grant the same lock. When a second client wants a
+ * lock, the first reports its state, and {@link SharedLocks} arbitrates from then on.
  */
 final class LockClaims {
   /** Marks the files locked by clients without a durable session, for the grace period. */
   interface Notes {
     boolean has(long inode);
 
-    /** Writes one, and goes on when it is on the disk. */
+    /** Writes a marker, and continues when it is durable. */
     void add(long inode, Consumer<Result<Done>> then);
 
-    /** Takes it away, unless somebody has locks of the file by then. */
+    /** Removes the marker, unless the file is locked again by then. */
     void remove(long inode);
   }
 
@@ -49,21 +49,20 @@ final class LockClaims {
   private final LockSessions sessions;
 
   /**
-   * The clients that keep their locks on a file to themselves, and whether each would share them.
-   * After a takeover a file can have several, and none grants a lock until the others have
-   * reported.
+   * The clients that arbitrate a file's locks locally, and whether each can share them. After a
+   * takeover a file can have several, and none grants a lock until the others have reported.
    */
   private final Map<Long, Map<ActorRef<SessionEvent>, Boolean>> claims = new HashMap<>();
 
   private final SharedLocks shared;
 
-  /** Who is to hear when the one has told that tells whose the locks of a file are. */
+  /** The sessions to wake when a file's claimant has reported its locks. */
   private final Map<Long, Set<ActorRef<SessionEvent>>> asking = new HashMap<>();
 
   /**
-   * Nobody has any yet.
+   * Creates a coordinator without claims.
    *
-   * @param notes is told whether somebody has locks of a file now
+   * @param notes creates the marker store, given a test of whether a file is locked now
    * @param entityMayKnow whether a file's entity may count its opens
    */
   LockClaims(
@@ -140,7 +139,7 @@ final class LockClaims {
     return sessions.epoch(session) != 0;
   }
 
-  /** To be lost at worst: who waits for news asks again after a while. */
+  /** Sends a best-effort notification. A waiting client also retries periodically. */
   private void wake(long inode, ActorRef<SessionEvent> session) {
     session.tell(new SessionEvent.LocksWanted(new FileId(partition.volume(), inode)));
   }
@@ -173,12 +172,12 @@ final class LockClaims {
     return Result.failed(Errno.EAGAIN, "the client has to renew its session first");
   }
 
-  /** Since before the partition began, by a client without a durable session. */
+  /** Whether a client without a durable session may hold locks from before this Volume started. */
   private boolean mayBeLocked(long inode) {
     return !grace.isOverFor(inode) && notes.has(inode);
   }
 
-  /** Goes on when it is on the disk that the session may have locks of the file. */
+  /** Continues once it is durably recorded that the session may hold locks on the file. */
   private void noted(long inode, ActorRef<SessionEvent> session, Consumer<Result<Done>> then) {
     if (isDurable(session)) {
       sessions.recordLocks(inode, session, then);
@@ -197,7 +196,7 @@ final class LockClaims {
     }
   }
 
-  /** Much may have happened since it was asked. */
+  /** Revalidates the claim, since the state may have changed during the commit, and grants it. */
   private Result<Done> claimNoted(VolumeCommand.ClaimLocks c) {
     long inode = c.inode();
     if (openCounts.opens(inode, c.session()) == 0) {
@@ -219,7 +218,7 @@ final class LockClaims {
 
   // ---- files that several clients lock
 
-  /** Why a session is told nothing of a file's locks, if so. */
+  /** Returns the error if the session's lock requests for this file must be refused. */
   private <T> Optional<Result<T>> refusal(long inode, ActorRef<SessionEvent> session) {
     if (openCounts.opens(inode, session) == 0) {
       return Optional.of(notOpen(inode));
@@ -262,9 +261,9 @@ final class LockClaims {
   }
 
   /**
-   * Of a file of which is noted that somebody may have locks.
+   * Applies a client's lock report once the file is recorded as locked.
    *
-   * @param isSettled nobody can have had any before who has not told
+   * @param isSettled whether all clients that may have held locks earlier have reported
    */
   private Result<LocksTold> tellNoted(VolumeCommand.TellLocks c, boolean isSettled) {
     long inode = c.inode();
@@ -333,19 +332,20 @@ final class LockClaims {
         : Result.failed(Errno.EAGAIN, "another client has yet to report its locks");
   }
 
-  /** Who has not told by now has no locks. */
+  /** Ends the grace period. Clients that have not reported hold no locks. */
   void graceOver() {
     shared.settle();
   }
 
-  // ---- clients come and go
+  // ---- reopens, closes and ended sessions
 
   /**
-   * The session tells after a begin that it had them. Where others have told something already it
-   * is asked for what it has, as soon as any of them wants to know.
+   * Restores a claim that a session reports after a restart. If other clients have already reported
+   * locks, the session is asked for its own as soon as one of them needs to know.
    */
   void reopened(long inode, ActorRef<SessionEvent> session, boolean shares) {
-    noted(inode, session, noted -> {}); // it is, unless an earlier version granted the claim
+    // already recorded, unless an older version granted the claim
+    noted(inode, session, noted -> {});
     suspend(inode);
     addClaim(inode, session, shares);
   }

@@ -9,24 +9,24 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /**
- * Notes in the records of which files somebody has locks. After a begin others have to wait for
- * these only until all clients have told what they have: of the rest nobody had any.
+ * Persists which files are locked. After a restart, only lock requests for these files have to wait
+ * until all clients have reported their state.
  */
 final class LockNotes implements LockClaims.Notes {
   private final Namespace namespace;
   private final Consumer<QueuedChange<?>> changes;
   private final LongPredicate isLocked;
 
-  /** Notes on their way to the records, and how many of each. */
+  /** The number of marker writes in flight for each file. */
   private final Map<Long, Integer> writing = new HashMap<>();
 
   private final Map<Long, Integer> removing = new HashMap<>();
 
   /**
-   * Looks after the notes of a partition.
+   * Creates the marker store of a partition.
    *
-   * @param changes takes what is to be changed in the namespace
-   * @param isLocked whether somebody has locks of a file now
+   * @param changes queues changes to the namespace
+   * @param isLocked whether a file is locked now
    */
   LockNotes(Namespace namespace, Consumer<QueuedChange<?>> changes, LongPredicate isLocked) {
     this.namespace = namespace;

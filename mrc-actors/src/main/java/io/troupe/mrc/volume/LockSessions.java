@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** What {@link LockClaims} needs to know of durable sessions, each named by its actor. */
+/**
+ * The operations on durable sessions that {@link LockClaims} needs. A session is identified by its
+ * actor.
+ */
 interface LockSessions {
   /** The current epoch; 0 for a client without a durable session. */
   long epoch(ActorRef<SessionEvent> actor);

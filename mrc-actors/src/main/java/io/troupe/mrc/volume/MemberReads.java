@@ -23,25 +23,24 @@ import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * What a node answers about a partition that it keeps with others, master or not: it stands in
- * front of the partition's {@link VolumeEntity}, which sees nothing of it. Reads see one state of
- * the group's log, the newest that this node has.
+ * Answers relaxed reads on any member of a replicated partition, master or not, before they reach
+ * the {@link VolumeEntity}. Each read sees a snapshot at this node's latest applied log position.
  */
 public final class MemberReads extends BehaviorInterceptor<VolumeCommand, VolumeCommand> {
-  /** How often the master is asked at most while all readers find what is here new enough. */
+  /** The minimum interval between polls of the master while the replica is fresh enough for all. */
   private static final Duration ASK = Duration.ofMillis(250);
 
-  /** After which a question that nobody answered is asked again. */
+  /** The delay before a failed poll is repeated. */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   /**
-   * So long after the last reader who wants something newer the master is still asked: it may not
-   * be known yet, or another takes over. A client relies on that after a change of its own, and may
-   * not come again until there is no master any more.
+   * How long polling is retried after the last reader that needed fresher data, since the master
+   * may be unknown or changing. A client relies on this after its own change, and its next read may
+   * come only when there is no master.
    */
   private static final Duration PERSISTS = Duration.ofSeconds(15);
 
-  /** What the master has answered, if it has. */
+  /** The master's reply, or the failure of the poll. */
   private record Heard(long askedAt, Result<Long> position) implements VolumeCommand.Local {}
 
   private record AskAgain() implements VolumeCommand.Local {}
@@ -57,7 +56,7 @@ public final class MemberReads extends BehaviorInterceptor<VolumeCommand, Volume
   private final Freshness freshness = new Freshness();
   private final Damage damage;
 
-  /** Also while it is to be asked again in a moment. */
+  /** Also true while a retry is scheduled. */
   private boolean asking;
 
   private boolean askAgain;
@@ -85,15 +84,15 @@ public final class MemberReads extends BehaviorInterceptor<VolumeCommand, Volume
   }
 
   /**
-   * The Volume with this in front of it.
+   * Wraps a Volume with this interceptor.
    *
-   * @param position up to which entry of the group's log its records are, as a reader shows them;
-   *     empty where they are no state
-   * @param isMaster whether nobody else can act for the partition now; thread-safe
-   * @param masterPosition asks the master by {@link VolumeCommand.GetPosition}; fails, or is
-   *     answered with a failure, where that does not answer
-   * @param others the volume's other partitions, at most so old
-   * @param nanoClock never goes back
+   * @param position the applied log position that a reader sees; empty if the records are not a
+   *     valid state
+   * @param isMaster whether no other node can act for the partition now; thread-safe
+   * @param masterPosition sends {@link VolumeCommand.GetPosition} to the master; fails, or yields a
+   *     failure, if there is no reply
+   * @param others reads the volume's other partitions with a given maximum age
+   * @param nanoClock a monotonic clock
    */
   public static Behavior<VolumeCommand> before(
       Behavior<VolumeCommand> volume,
@@ -130,7 +129,7 @@ public final class MemberReads extends BehaviorInterceptor<VolumeCommand, Volume
 
   private void read(TypedActorContext<VolumeCommand> context, VolumeCommand.Relaxed relaxed) {
     long at = nanoClock.getAsLong();
-    boolean newest = isMaster.getAsBoolean(); // before the records are looked at
+    boolean newest = isMaster.getAsBoolean(); // must precede the snapshot
     try (Snapshot now = store.snapshot()) {
       OptionalLong here = position.apply(now);
       if (here.isEmpty()) {
@@ -139,7 +138,8 @@ public final class MemberReads extends BehaviorInterceptor<VolumeCommand, Volume
       }
       freshness.reached(here.getAsLong());
       if (newest) {
-        freshness.heard(at, here.getAsLong()); // It may be all that is left, and master no more.
+        // Needed if this node becomes the last member and loses mastership.
+        freshness.heard(at, here.getAsLong());
       }
       boolean isNew = newest || freshness.isWithin(relaxed.maxAge().toNanos(), at);
       if (isNew || relaxed.maxAge().equals(VolumeCommand.Relaxed.ANY_AGE)) {
@@ -155,7 +155,7 @@ public final class MemberReads extends BehaviorInterceptor<VolumeCommand, Volume
     }
   }
 
-  /** What a transaction with another partition holds only the master can tell. */
+  /** Answers a read, unless it hits a transaction's lock, which only the master can resolve. */
   private void answer(VolumeCommand.Relaxed relaxed, Namespace namespace) {
     Predicate<Result<?>> held =
         result -> {
@@ -177,7 +177,7 @@ public final class MemberReads extends BehaviorInterceptor<VolumeCommand, Volume
     }
   }
 
-  /** One question at a time; who comes while one is under way may need one that is sent later. */
+  /** Keeps one poll in flight. A reader that arrives meanwhile may need a later poll. */
   private void askMaster(TypedActorContext<VolumeCommand> context) {
     wantedAt = nanoClock.getAsLong();
     if (asking) {
@@ -217,7 +217,7 @@ public final class MemberReads extends BehaviorInterceptor<VolumeCommand, Volume
     }
   }
 
-  /** A master's records have all that was acknowledged until it was found to be one. */
+  /** Replies with a position that covers everything acknowledged before the mastership check. */
   private void tellPosition(VolumeCommand.GetPosition question) {
     boolean newest = isMaster.getAsBoolean();
     try {

@@ -20,16 +20,18 @@ import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Answers lookups and listings of one partition, whose names may lead to inodes of others: these
- * are asked for the attributes.
+ * Answers a partition's lookups and listings, and fetches the attributes of inodes in other
+ * partitions.
  */
 public final class Names {
-  /** The volume's other partitions, as new as the reader wants them. */
+  /** Reads the volume's other partitions with the freshness that the reader requires. */
   public interface Others {
-    /** Whoever is asked answers the read itself; lost where nobody is there. */
+    /**
+     * Forwards a read, which the target answers directly. It is lost if the target is unreachable.
+     */
     void tell(PartitionId partition, VolumeCommand.Read read);
 
-    /** Attributes of several inodes; those that are not there are left out. */
+    /** Fetches the attributes of several inodes, omitting missing ones. */
     CompletionStage<Result<List<Attributes>>> attributes(PartitionId partition, List<Long> inodes);
   }
 
@@ -42,9 +44,10 @@ public final class Names {
   }
 
   /**
-   * Answers, unless somebody takes the result.
+   * Answers a lookup, unless the interceptor handles the result.
    *
-   * @param taken gets what this partition alone says, a refusal because of a transaction for one
+   * @param taken receives a local result, such as a refusal caused by a transaction, and returns
+   *     whether it has handled it
    */
   void lookup(Namespace namespace, VolumeCommand.Lookup c, Predicate<Result<?>> taken) {
     Result<Attributes> found = namespace.lookup(c.parent(), c.name());
@@ -55,14 +58,14 @@ public final class Names {
     }
   }
 
-  /** Who has the inode answers. */
+  /** Forwards the request to the inode's partition, which replies. */
   private void follow(long inode, ActorRef<Result<Attributes>> replyTo) {
     others.tell(
         PartitionId.ofInode(partition.volume(), inode),
         new VolumeCommand.Follow(inode, MeteredReply.forwarded(replyTo)));
   }
 
-  /** The same for a listing, of which this partition says what is given. */
+  /** Answers a listing, given the local page, unless the interceptor handles the result. */
   void readDirectory(
       Result<DirectoryPage> found,
       ActorRef<Result<DirectoryPage>> replyTo,
@@ -84,7 +87,7 @@ public final class Names {
     replyTo.tell(found);
   }
 
-  /** What is gone meanwhile is left out. */
+  /** Adds the remote attributes, and omits inodes that have been deleted meanwhile. */
   private void complete(
       DirectoryPage page,
       Map<Integer, List<Long>> elsewhere,

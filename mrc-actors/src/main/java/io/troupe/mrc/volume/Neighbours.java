@@ -34,8 +34,9 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * What a Volume has to do with the other partitions of its volume: changes that concern several,
- * see {@link Coordinator}, names that lead elsewhere, and requests that wait for a change to end.
+ * Handles everything that involves a volume's other partitions: transactions (see {@link
+ * Coordinator}), entries that refer to remote inodes, and requests blocked by a transaction's
+ * locks.
  */
 final class Neighbours implements LocalPartition {
   private final PartitionId partition;
@@ -56,17 +57,17 @@ final class Neighbours implements LocalPartition {
   private List<Held> held = new ArrayList<>();
   private boolean peersCheckLinks;
 
-  /** When the request was asked for that is tried again just now. */
+  /** The original arrival time of the request that is being retried. */
   private Optional<Long> replayed = Optional.empty();
 
   /**
-   * Makes them.
+   * Creates the handler of one partition.
    *
-   * @param maxHeld requests that may wait for transactions
-   * @param directories the partition of a new directory
-   * @param changes takes what is to be changed in the namespace
-   * @param again takes requests that have waited
-   * @param room whether the disk has any
+   * @param maxHeld the number of requests that may wait for transactions
+   * @param directories chooses the partition of a new directory
+   * @param changes queues changes to the namespace
+   * @param again retries a request that has waited
+   * @param room whether the disk has free space
    */
   Neighbours(
       PartitionId partition,
@@ -94,12 +95,12 @@ final class Neighbours implements LocalPartition {
     this.names = new Names(partition, around);
   }
 
-  // ---- names that lead elsewhere
+  // ---- entries that refer to other partitions
 
   /**
    * Answers a lookup.
    *
-   * @param whole the command as it came
+   * @param whole the command as received, for a retry
    */
   void lookup(VolumeCommand.Lookup c, VolumeCommand.Asked whole) {
     names.lookup(namespace, c, found -> holds(c, () -> again.accept(whole), asked(), found));
@@ -108,13 +109,13 @@ final class Neighbours implements LocalPartition {
   /**
    * Answers a listing.
    *
-   * @param admission gets a page as this partition has it, and what answers with that
+   * @param admission receives the local page and the action that sends the reply
    */
   void readDirectory(VolumeCommand.ReadDirectory c, BiConsumer<DirectoryPage, Runnable> admission) {
     readDirectory(c, namespace.transactionsWithin(c.inode()), admission);
   }
 
-  /** It waits for those that were there when it came; others come all the time. */
+  /** Waits only for the transactions that were open on arrival, since new ones may keep coming. */
   private void readDirectory(
       VolumeCommand.ReadDirectory c,
       Set<TransactionId> open,
@@ -130,12 +131,15 @@ final class Neighbours implements LocalPartition {
 
   // ---- clients' changes
 
-  /** When the command that is looked at was asked for. */
+  /** Returns the arrival time of the current command. */
   long asked() {
     return replayed.orElseGet(clock::millis);
   }
 
-  /** Whether somebody else answers the command, which came to that here. */
+  /**
+   * Blocks the command or starts a transaction if its local result requires that, and returns
+   * whether the reply is left to this handler.
+   */
   boolean takes(
       VolumeCommand.Change change, Optional<Attempt> attempt, long asked, Result<?> result) {
     VolumeCommand.Asked command =
@@ -157,7 +161,7 @@ final class Neighbours implements LocalPartition {
     return spread.isPresent();
   }
 
-  /** A change that may concern several partitions, and who is told what it comes to. */
+  /** A change that may span partitions, and the callback for its result. */
   private record Spread(Task task, Consumer<Result<Outcome.Value>> answer) {
     static Spread done(Task task, ActorRef<Result<Done>> replyTo) {
       return new Spread(task, result -> replyTo.tell(result.map(v -> Done.DONE)));
@@ -191,7 +195,8 @@ final class Neighbours implements LocalPartition {
 
   private void answer(Result<Outcome.Value> result, ActorRef<Result<Attributes>> replyTo) {
     switch (result) {
-      // ENOENT where somebody has removed it since: unlike a name, the answer will be no other.
+      // Yields ENOENT if the inode has been removed since. Unlike with a lookup, a retry cannot
+      // help.
       case Result.Ok<Outcome.Value>(Outcome.Value value) ->
           around.tell(
               PartitionId.ofInode(partition.volume(), value.inode()),
@@ -204,14 +209,14 @@ final class Neighbours implements LocalPartition {
     return coordinator.isUnderWay(attempt.operation());
   }
 
-  /** Whether an earlier attempt is under way together with others, which answers this one, too. */
+  /** Attaches a retry to the running transaction of an earlier attempt; false if there is none. */
   boolean joins(VolumeCommand.Change change, Attempt attempt) {
     return isUnderWay(attempt) && coordinator.join(attempt, spread(change).orElseThrow().answer());
   }
 
   // ---- requests that wait for a transaction to end
 
-  /** Keeps a request that was refused because of a transaction until one has ended. */
+  /** Parks a request that hit a transaction's lock until some transaction ends. */
   private boolean holds(VolumeCommand.Asked command, Runnable later, long asked, Result<?> result) {
     if (!(result instanceof Result.Failed<?> f) || f.errno() != Errno.EBUSY) {
       return false;
@@ -224,7 +229,9 @@ final class Neighbours implements LocalPartition {
     return true;
   }
 
-  /** Whoever still waits for one that is old has asked again: it is not to be carried out late. */
+  /**
+   * Retries the blocked requests. Expired ones must not run late; a waiting client has resent them.
+   */
   private void released() {
     List<Held> waited = held;
     held = new ArrayList<>();
@@ -246,7 +253,7 @@ final class Neighbours implements LocalPartition {
     released();
   }
 
-  // ---- what other partitions ask
+  // ---- requests from other partitions
 
   void receive(VolumeCommand.Across command) {
     switch (command) {

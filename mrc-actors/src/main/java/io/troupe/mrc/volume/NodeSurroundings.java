@@ -25,14 +25,16 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
-/** Those of a {@link VolumeEntity}: its actor, and the entities of this node and of others. */
+/**
+ * Implements {@link Surroundings} with a {@link VolumeEntity}'s actor and the cluster's entities.
+ */
 record NodeSurroundings(
     ActorContext<VolumeCommand> context, PartitionId partition, Entities entities, Duration timeout)
     implements Surroundings {
   /** A client's actor has stopped, or is unreachable. */
   record SessionGone(ActorRef<SessionEvent> session) implements VolumeCommand.Local {}
 
-  /** Something that is to be done on the Volume's thread. */
+  /** An action to run on the Volume's thread. */
   record Errand(Runnable action) implements VolumeCommand.Local {}
 
   @Override
@@ -70,7 +72,7 @@ record NodeSurroundings(
                             : Result.failed(Errno.EAGAIN, peer + ": " + failure))));
   }
 
-  /** Clients may name any inode. */
+  /** Whether the partition does not exist, since clients can send any inode number. */
   private boolean isMissing(int number) {
     return Registry.get(context.getSystem())
         .view()

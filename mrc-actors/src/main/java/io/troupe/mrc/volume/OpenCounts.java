@@ -14,22 +14,24 @@ import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Who has which file of a partition open, and what was heard of each client. One that has nothing
- * open is not watched.
+ * The open counts of a partition's files, and each client's message sequence numbers. Only clients
+ * with open files are watched.
  */
 final class OpenCounts {
-  /** Clients without an open file that are remembered, for what they sent and comes late. */
+  /**
+   * The number of clients without open files that are remembered, to detect their late messages.
+   */
   private static final int MAX_IDLE = 10_000;
 
   private static final class Client {
     final long name;
 
-    /** In which it told last what it has open; 0 before the first. */
+    /** The round of the client's last report of open files; 0 before the first. */
     long round;
 
     final Seen closes = new Seen();
 
-    /** Number of the last message about its locks that counted. */
+    /** The sequence number of the client's last accepted lock message. */
     long locksTold;
 
     int opens;
@@ -57,11 +59,11 @@ final class OpenCounts {
   private long names;
 
   /**
-   * Makes an empty one.
+   * Creates an empty table.
    *
-   * @param limit opens that it counts at most
-   * @param watch told of a session with its first open
-   * @param unwatch told of it when its last open has gone
+   * @param limit the maximum number of opens
+   * @param watch called on a session's first open
+   * @param unwatch called on its last close
    */
   OpenCounts(
       int limit, Consumer<ActorRef<SessionEvent>> watch, Consumer<ActorRef<SessionEvent>> unwatch) {
@@ -74,12 +76,11 @@ final class OpenCounts {
     return opens >= limit;
   }
 
-  /** Somebody has the file open. */
   boolean holds(long inode) {
     return files.containsKey(inode);
   }
 
-  /** Nobody has the file open but that session, if any. */
+  /** Whether no session other than the given one has the file open. */
   boolean isOnlyOf(long inode, Optional<ActorRef<SessionEvent>> session) {
     OpenTable table = files.get(inode);
     return table == null || (session.isPresent() && table.isOnlyOf(session.get()));
@@ -99,7 +100,7 @@ final class OpenCounts {
         : List.of();
   }
 
-  /** The one of that name, if it has anything open. */
+  /** Returns the session with this actor name, if it has a file open. */
   Optional<ActorRef<SessionEvent>> session(String name) {
     return clients.keySet().stream().filter(s -> s.path().name().equals(name)).findAny();
   }
@@ -131,10 +132,10 @@ final class OpenCounts {
   }
 
   /**
-   * A session tells what it has open. What comes late is not to count: the session may have closed
-   * files since.
+   * Registers the round of a report of open files. A delayed report must be ignored, since the
+   * session may have closed files since.
    *
-   * @return whether no later round of it is known
+   * @return whether no later round is known
    */
   boolean begins(ActorRef<SessionEvent> session, long round) {
     Client client = of(session);
@@ -142,12 +143,12 @@ final class OpenCounts {
     return client.round == round;
   }
 
-  /** Another one for each session that has something open. */
+  /** Returns a number that is unique among the sessions with open files. */
   long name(ActorRef<SessionEvent> session) {
     return of(session).name;
   }
 
-  /** Number of the last message about locks that counted, of whatever file. */
+  /** Returns the sequence number of the session's last accepted lock message, for any file. */
   long locksTold(ActorRef<SessionEvent> session) {
     return of(session).locksTold;
   }
@@ -157,12 +158,12 @@ final class OpenCounts {
     client.locksTold = Math.max(client.locksTold, number);
   }
 
-  /** Whether closes of that number were not carried out yet; from now on they are. */
+  /** Marks a batch of closes as applied, and returns false if it already was. */
   boolean isNew(ActorRef<SessionEvent> session, long number) {
     return of(session).closes.isNew(number);
   }
 
-  /** The session has the file open so often, or more often; here, where that is not counted yet. */
+  /** Raises the session's open count for the file to at least the given value. */
   void atLeast(long inode, ActorRef<SessionEvent> session, int times) {
     OpenTable table = files.computeIfAbsent(inode, i -> new OpenTable());
     int before = table.opens(session);
@@ -176,7 +177,7 @@ final class OpenCounts {
     return table == null ? 0 : table.opens(session);
   }
 
-  /** Takes an open back; false when none of that session is counted here. */
+  /** Decrements the open count; false if the session has no open counted here. */
   boolean close(long inode, ActorRef<SessionEvent> session) {
     OpenTable table = files.get(inode);
     if (table == null || !table.holds(session)) {
@@ -190,7 +191,7 @@ final class OpenCounts {
     return true;
   }
 
-  /** The session has ended, and with it all its opens; returns what nobody has open since. */
+  /** Drops all opens of an ended session, and returns the files that are no longer open. */
   List<Long> forget(ActorRef<SessionEvent> session) {
     Client client = clients.get(session);
     if (client == null) {

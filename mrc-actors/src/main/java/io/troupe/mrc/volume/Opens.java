@@ -32,16 +32,15 @@ import java.util.function.LongPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Who has which file of a partition open, and what follows from it: opens are counted here up to a
- * limit, and by the files' entities beyond it. A file without a name goes when nobody of whom
- * either knows has it open. After a begin the clients tell what they have open; until the {@link
- * Grace} is over each file may be.
+ * Tracks a partition's open files. Opens are counted here up to a limit, and by the File entities
+ * beyond it. An unlinked file is deleted when neither counts an open. After a restart the clients
+ * report their open files, and every file counts as open until the {@link Grace} ends.
  */
 final class Opens implements Batches.Openers {
   /** Files released per batch when the grace is over. */
   private static final int RELEASE_STEP = 64;
 
-  /** When too many changes wait for more. */
+  /** The delay after a release was refused because too many changes are queued. */
   private static final Duration RETRY = Duration.ofMillis(100);
 
   static final String NOBODY_WAITS = "its client has given up";
@@ -63,25 +62,25 @@ final class Opens implements Batches.Openers {
   /** Files that the batch being built opens: they are counted when it is durable. */
   private final Set<Long> creating = new HashSet<>();
 
-  /** Files that go with the batch under way. Who wants to open one waits for how it ends. */
+  /** Files that the batch in flight deletes. Their opens wait for its outcome. */
   private Set<Long> releasing = Set.of();
 
-  /** Files that it truncates, which nobody else has open: that has to stay so until it ends. */
+  /** Files that the batch in flight truncates, which must have no other opener until it ends. */
   private final Set<Long> truncating = new HashSet<>();
 
   private List<VolumeCommand.Asked> heldOpens = new ArrayList<>();
 
-  /** Files that were handed to their entities, which the records do not know yet. */
+  /** Files whose entities count opens, but whose flag is not committed yet. */
   private final Set<Long> handing = new HashSet<>();
 
-  /** Files without a name that are open here: they go with their last close. */
+  /** Unlinked files that are open here. They are deleted on their last close. */
   private final Set<Long> nameless = new HashSet<>();
 
   /**
-   * Nothing is open yet.
+   * Creates a tracker without open files.
    *
-   * @param changes takes what is to be changed in the namespace
-   * @param again takes requests that have waited
+   * @param changes queues changes to the namespace
+   * @param again retries a request that has waited
    */
   Opens(
       PartitionId partition,
@@ -181,9 +180,9 @@ final class Opens implements Batches.Openers {
   }
 
   /**
-   * Counts all files or none, so that a repeated request knows what the first one has counted.
+   * Opens all files or none, so that a retry knows what the first attempt has counted.
    *
-   * @param isBusy tells further files that cannot be opened now
+   * @param isBusy identifies further files that cannot be opened now
    */
   Result<List<FileDescription>> openAll(
       VolumeCommand.OpenFiles c, Optional<OperationId> id, LongPredicate isBusy) {
@@ -218,7 +217,7 @@ final class Opens implements Batches.Openers {
     }
   }
 
-  /** Nobody would close what is counted for who does not hear of it. */
+  /** Whether the client has timed out, and would therefore never close an open counted now. */
   private boolean isOver(Optional<Attempt> attempt) {
     return attempt.filter(a -> a.isOver(clock.instant())).isPresent();
   }
@@ -282,8 +281,8 @@ final class Opens implements Batches.Openers {
   }
 
   /**
-   * Up to where anybody may have written to a file that is about to be truncated. Where that is
-   * known, who opens the file learns of the truncate: a write that does not could be cut off.
+   * Returns how far any client may have written to a file that is about to be truncated. If that is
+   * known, new opens wait for the truncate, which could otherwise discard their writes.
    */
   long writtenBytes(VolumeCommand.BeginTruncate c) {
     long inode = c.inode();
@@ -325,7 +324,7 @@ final class Opens implements Batches.Openers {
     return result;
   }
 
-  /** It is durable, or has failed. The opener is counted before it learns of its file. */
+  /** Completes a create that has committed or failed. The open is counted before the reply. */
   void created(
       VolumeCommand.CreateFile c,
       Optional<Attempt> attempt,
@@ -357,8 +356,8 @@ final class Opens implements Batches.Openers {
   }
 
   /**
-   * A first attempt finds the file made: a later one was answered, perhaps by another Volume, and
-   * its client may have closed the file since. Nobody would close what is counted now.
+   * Whether a delayed first attempt found the file created by its own retry, perhaps at another
+   * Volume. The client may have closed the file since, so counting the open would leak it.
    */
   private boolean isOvertaken(Optional<Attempt> attempt, long inode) {
     return attempt.filter(a -> !a.again()).isPresent() && !creating.contains(inode);
@@ -384,13 +383,14 @@ final class Opens implements Batches.Openers {
     return !openCounts.isFull();
   }
 
-  /** The batch being built makes files that a holder has open. */
+  /** Registers files that the current batch creates and that their holder has open. */
   void areAboutToBe(List<Long> inodes) {
     creating.addAll(inodes);
   }
 
   /**
-   * It is durable. They are counted beyond the limit, too: no more are made until there is room.
+   * Counts the opens of a committed backlog, even beyond the limit. Write-back then pauses until
+   * there is capacity.
    */
   void handedOver(VolumeCommand.HandOver c, Optional<OperationId> id, Set<Long> made) {
     made.forEach(grace::made);
@@ -398,19 +398,19 @@ final class Opens implements Batches.Openers {
     for (long inode : c.opens()) {
       if ((isFirst || made.contains(inode))
           && openCounts.opens(inode, c.session())
-              == 0 // it asks for no other before this is answered
+              == 0 // the client sends no other open before this reply
           && namespace.attributes(inode) instanceof Result.Ok<Attributes>(Attributes a)) {
         count(a, c.session());
       }
     }
   }
 
-  /** Somebody waits for a cut of the file that is pending. */
+  /** Asks the File entity to complete a pending truncate that a client is waiting for. */
   void toCut(long inode) {
     around.tellFile(inode, new FileCommand.FinishCut(around.nobody()));
   }
 
-  // ---- what batches have to know, and tell
+  // ---- batch hooks
 
   @Override
   public void batchBegins() {
@@ -422,7 +422,6 @@ final class Opens implements Batches.Openers {
     return !grace.isOver() || isHeld(inode) || creating.contains(inode) || handing.contains(inode);
   }
 
-  /** These files go when the batch under way is durable. */
   @Override
   public void goWithBatch(Set<Long> inodes) {
     releasing = inodes;
@@ -453,33 +452,33 @@ final class Opens implements Batches.Openers {
     }
   }
 
-  /** Where it is refused, the reaper reminds of the file. */
+  /** Deletes an orphan. If the change is refused, the reaper triggers a retry. */
   private void release(long inode) {
     changes.accept(
         QueuedChange.<Done>reclaiming(
             n -> isHeld(inode) ? Result.ok(Done.DONE) : n.releaseOrphan(inode), result -> {}));
   }
 
-  /** Whether a file without a name may go as far as is known here. */
+  /** Whether an unlinked file may be deleted, as far as the Volume knows. */
   boolean mayGo(long inode) {
     return grace.isOver() && !isHeld(inode);
   }
 
-  /** A file without a name is still there: perhaps its entity has not heard of it. */
+  /** Rechecks a remaining orphan, whose entity may have missed the unlink. */
   void nameless(long inode) {
     if (namespace.isOrphan(inode) && !grace.spares(inode)) {
       unlinked(inode);
     }
   }
 
-  // ---- files' entities
+  // ---- File entities
 
-  /** The file's entity has something to do with it, and hears of all that follows. */
+  /** Leaves a file to its entity, which is now involved and is notified of later events. */
   void entityTakesOver(long inode) {
     grace.forget(inode);
   }
 
-  /** From now on the files' entities may count opens, which an unlink has to ask for. */
+  /** Records that these files' entities may count opens, so that an unlink consults them. */
   private void markHanded(Set<Long> inodes) {
     if (handing.addAll(inodes)) {
       changes.accept(
@@ -500,9 +499,9 @@ final class Opens implements Batches.Openers {
     return handing.contains(inode) || namespace.isHanded(inode);
   }
 
-  // ---- after a begin
+  // ---- after a restart
 
-  /** Is done when the files' entities have taken what they are to count. */
+  /** Restores a client's opens. Completes when the File entities have counted their share. */
   CompletionStage<Result<Done>> reopen(VolumeCommand.Reopen c) {
     if (!c.incarnation().equals(incarnation) || c.epoch() != sessions.epoch(c.session())) {
       return CompletableFuture.completedFuture(begunAnew());
@@ -525,8 +524,8 @@ final class Opens implements Batches.Openers {
   }
 
   /**
-   * An open that an earlier Volume counted may be its entity's since. Those that are counted here
-   * by now are none of the entity's.
+   * Restores one file's opens. Those that an earlier Volume counted may now belong to the File
+   * entity, except for the ones already counted here.
    */
   private CompletionStage<Result<Done>> reopen(OpenCount open, ActorRef<SessionEvent> session) {
     long inode = open.inode();
@@ -536,8 +535,8 @@ final class Opens implements Batches.Openers {
     }
     if (namespace.describe(inode) instanceof Result.Ok<FileDescription>(FileDescription d)
         && d.xlocs().isPresent()) {
-      // Locks go with the last close that is counted here. What the entity has counted of these
-      // opens stays until the session ends, and keeps no more than a file without a name.
+      // Locks are released on the last close that is counted here. The entity's duplicate counts
+      // remain until the session ends, and at worst delay the deletion of an orphan.
       if (!entityMayKnow(inode) || open.locks()) {
         openCounts.atLeast(inode, session, open.opens());
         sessions.opened(inode, session);
@@ -561,14 +560,14 @@ final class Opens implements Batches.Openers {
     return CompletableFuture.completedFuture(Result.ok(Done.DONE));
   }
 
-  /** Who has not told by now has nothing open. */
+  /** Ends the grace period. Clients that have not reported have no open files. */
   void graceOver() {
     grace.end();
     locks.graceOver();
     releaseSpared();
   }
 
-  /** What nobody has open goes, some at a time; the entities of the rest hear of them. */
+  /** Deletes, in batches, the files unlinked during the grace period. Open ones stay as orphans. */
   private void releaseSpared() {
     List<Long> some = grace.some(RELEASE_STEP);
     if (some.isEmpty()) {

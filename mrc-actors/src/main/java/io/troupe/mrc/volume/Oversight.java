@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * What goes with a client's change: that the names are still as they were when it was allowed, and
- * its entry in the audit log.
+ * Writes the audit entry of a client's change, and verifies that the directory entries on which its
+ * authorization was based are unchanged.
  */
 final class Oversight {
   private final Consumer<QueuedChange<?>> changes;
@@ -25,7 +25,9 @@ final class Oversight {
   private boolean audits;
 
   /**
-   * @param isUnderWay whether an earlier attempt has begun a transaction across partitions
+   * Creates an auditor with logging disabled.
+   *
+   * @param isUnderWay whether an earlier attempt has begun a cross-partition transaction
    */
   Oversight(Consumer<QueuedChange<?>> changes, Predicate<Attempt> isUnderWay) {
     this.isUnderWay = isUnderWay;
@@ -49,7 +51,7 @@ final class Oversight {
         : Optional.empty();
   }
 
-  /** Returns the change of that command. */
+  /** Adds the precondition check and the audit entry to a command's change. */
   <T> QueuedChange<T> of(
       QueuedChange<T> change, VolumeCommand.Repeatable command, Optional<Attempt> attempt) {
     Optional<AuditEntry> entry = entry(command, attempt);
@@ -74,7 +76,7 @@ final class Oversight {
         });
   }
 
-  /** Returns who is told the outcome of a change between partitions, once the log has it. */
+  /** Returns a callback that logs a transaction's outcome before it replies. */
   Consumer<Result<Outcome.Value>> across(
       VolumeCommand.Change command,
       Optional<Attempt> attempt,
@@ -93,7 +95,9 @@ final class Oversight {
         };
   }
 
-  /** On a full disk, too: old entries make room, and files are to be read. */
+  /**
+   * Appends an entry, even on a full disk: old entries free space, and files must stay readable.
+   */
   void add(AuditEntry entry, Consumer<Result<Done>> answer) {
     changes.accept(
         QueuedChange.reclaiming(

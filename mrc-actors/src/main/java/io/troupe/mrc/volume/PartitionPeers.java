@@ -14,7 +14,7 @@ import io.troupe.mrc.across.Peers;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Puts what transactions ask into the messages of Volumes. */
+/** Sends the requests of transactions as messages to the Volume entities. */
 record PartitionPeers(Surroundings around) implements Peers {
   @Override
   public void follow(long inode, Consumer<Result<Attributes>> answer) {

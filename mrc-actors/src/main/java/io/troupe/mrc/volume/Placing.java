@@ -13,7 +13,7 @@ import io.troupe.mrc.placement.PlacementPolicy.Candidate;
 import io.troupe.sharding.Registry;
 import java.util.List;
 
-/** The OSDs of a batch's new files, by what the registry says now. */
+/** Chooses the OSDs of new files from the registry's current view. */
 record Placing(PartitionId partition, Records records, Registry registry, PlacementPolicy policy)
     implements FilePlacement {
   @Override

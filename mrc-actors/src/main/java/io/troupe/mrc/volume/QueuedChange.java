@@ -28,16 +28,16 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
- * One change that waits for its batch, and who is to be told of its outcome once that is durable.
+ * A change that waits for its batch, with the callbacks that receive its result after the commit.
  */
 final class QueuedChange<T> {
-  /** Between two searches for quota that vouchers or allowances hold. */
+  /** The delay between requests for quota that is tied up in vouchers or allowances. */
   static final Duration ROOM_PAUSE = Duration.ofMillis(100);
 
   /** Mounts return what they have not used within two seconds, if their timers are punctual. */
   private static final long MAX_PAUSED_MILLIS = 4_000;
 
-  /** By a client that may do so again. */
+  /** The request of a client that may retry. */
   private record Asked<T>(Attempt attempt, Replay<T> replay) {
     Asked<T> joinedBy(Asked<T> other) {
       return new Asked<>(attempt.joinedBy(other.attempt), replay);
@@ -54,16 +54,16 @@ final class QueuedChange<T> {
   private Author author = Author.NOBODY;
   private Function<T, List<Long>> alone = value -> List.of();
 
-  /** What the Volume does by itself, it does whatever holders have deferred. */
+  /** False for the Volume's internal changes, which do not wait for holders' buffered changes. */
   private boolean yields;
 
-  /** Of searches for room that have not found all that was wanted. */
+  /** The results of quota requests that were not fully granted. */
   private Map<Account, Lent.Verdict> verdicts = Map.of();
 
   private boolean waitsForVouchers;
   private long pausedMillis;
 
-  /** Each is told at once, and tells others by the executor. */
+  /** Each callback runs immediately, and sends its replies through the executor. */
   private final List<BiConsumer<Result<T>, Executor>> answers = new ArrayList<>(1);
 
   private QueuedChange(
@@ -75,19 +75,22 @@ final class QueuedChange<T> {
     answers.add(answer);
   }
 
-  /** One that needs space. */
+  /** Creates a change that needs disk space. */
   static <T> QueuedChange<T> growing(
       Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
     return new QueuedChange<>(change, afterRecalls(answer), false);
   }
 
-  /** The same where the next batch has to know of the outcome, though its answer may still wait. */
+  /**
+   * Creates a change that needs disk space, and whose callback runs before the next batch even if
+   * the reply still waits for recalls.
+   */
   static <T> QueuedChange<T> opening(
       Function<NamespaceChange, Result<T>> change, BiConsumer<Result<T>, Executor> answer) {
     return new QueuedChange<>(change, answer, false);
   }
 
-  /** The same where it is accepted on a full disk. */
+  /** Like {@link #opening}, but accepted on a full disk. */
   static <T> QueuedChange<T> reclaimingAndOpening(
       Function<NamespaceChange, Result<T>> change, BiConsumer<Result<T>, Executor> answer) {
     return new QueuedChange<>(change, answer, true);
@@ -97,13 +100,13 @@ final class QueuedChange<T> {
     return (result, recalled) -> recalled.execute(() -> answer.accept(result));
   }
 
-  /** One that frees space, so that it is accepted on a full disk. */
+  /** Creates a change that frees space, and is therefore accepted on a full disk. */
   static <T> QueuedChange<T> reclaiming(
       Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
     return new QueuedChange<>(change, afterRecalls(answer), true);
   }
 
-  /** The same for a client that may ask for it again. */
+  /** Makes the change take effect once across the client's retries. */
   QueuedChange<T> once(Attempt attempt, Replay<T> replay) {
     asked = Optional.of(new Asked<>(attempt, replay));
     return by(Author.of(attempt));
@@ -115,31 +118,31 @@ final class QueuedChange<T> {
     return this;
   }
 
-  /** The same, with something before or behind its change. */
+  /** Adds code that runs before or after the change. */
   QueuedChange<T> around(BiFunction<NamespaceChange, Supplier<Result<T>>, Result<T>> frame) {
     this.frame = frame;
     return this;
   }
 
-  /** The same, refused with EBUSY where vouchers have the room that it lacks. */
+  /** Makes the change fail with EBUSY if the missing quota is tied up in vouchers. */
   QueuedChange<T> patient() {
     waitsForVouchers = true;
     return this;
   }
 
-  /** The same, carried out though others hold alone what it rests on. */
+  /** Applies the change even if other clients hold its inodes exclusively. */
   QueuedChange<T> regardless() {
     yields = false;
     return this;
   }
 
-  /** The same, after which its author holds some of what it has changed alone. */
+  /** Grants the author exclusive delegations of some changed inodes. */
   QueuedChange<T> leaving(Function<T, List<Long>> inodes) {
     alone = inodes;
     return this;
   }
 
-  /** The same, of a client that writes to a file, and may want to do so alone. */
+  /** Grants the author an exclusive delegation of the file that it writes, if requested. */
   QueuedChange<T> writing(ToLongFunction<T> file) {
     return leaving(
         value ->
@@ -148,26 +151,29 @@ final class QueuedChange<T> {
                 : List.of());
   }
 
-  /** The same, with an action for when its batch has ended, before the answer and any recall. */
+  /**
+   * Adds an action that runs when the batch has ended, before the reply and without waiting for
+   * recalls.
+   */
   QueuedChange<T> whenEnded(Runnable action) {
     answers.addFirst((result, recalled) -> action.run());
     return this;
   }
 
-  /** The same, answered when it is on the disk, with all that was acknowledged before it. */
+  /** Delays the reply until the change and all earlier acknowledged ones are synced. */
   QueuedChange<T> synced() {
     syncs = true;
     return this;
   }
 
-  /** Nothing but that all before it is on the disk, full as that may be. */
+  /** Creates an empty change that syncs all earlier ones, even on a full disk. */
   static QueuedChange<Done> sync(Consumer<Result<Done>> answer) {
     return reclaiming(n -> Result.ok(Done.DONE), answer).synced();
   }
 
   /**
-   * One of a transaction: synced, and its answer is certain. EAGAIN says that nobody knows whether
-   * it was carried out, any other failure that it was not.
+   * Creates a synced step of a transaction. EAGAIN means that its outcome is unknown, and any other
+   * failure that it was not applied.
    */
   static <T> QueuedChange<T> certain(
       Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
@@ -175,7 +181,7 @@ final class QueuedChange<T> {
     return QueuedChange.<T>reclaiming(
             n -> {
               Result<T> result = change.apply(n);
-              applied.clear(); // a batch may be begun anew
+              applied.clear(); // the batch may be rebuilt
               applied.add(result);
               return result;
             },
@@ -201,27 +207,26 @@ final class QueuedChange<T> {
     return syncs;
   }
 
-  /** Somebody wants it done, for the first time or again. */
+  /** Records the time of the latest request or retry. */
   void askedAt(Instant now) {
     askedAt = now;
   }
 
   /**
-   * Whether its client, which asks again as long as it waits, was told by now that it failed: it is
-   * not to happen any more.
+   * Whether the client has stopped retrying and seen a failure, so that the change must not run.
    */
   boolean isGivenUp(Instant now) {
     return asked.isPresent()
         && (askedAt.isBefore(now.minus(Early.KEPT)) || asked.get().attempt().isOver(now));
   }
 
-  /** Empty where it is not asked for again. */
+  /** Returns the operation id; empty if the change is never retried. */
   Optional<OperationId> id() {
     return asked.map(a -> a.attempt().operation());
   }
 
-  /** Another attempt of the same change is told what this one comes to. */
-  @SuppressWarnings("unchecked") // the same change has the same answer
+  /** Merges another attempt of the same change, which receives this one's result. */
+  @SuppressWarnings("unchecked") // attempts of one change have the same result type
   void join(QueuedChange<?> attempt) {
     QueuedChange<T> same = (QueuedChange<T>) attempt;
     answers.addAll(same.answers);
@@ -230,13 +235,13 @@ final class QueuedChange<T> {
   }
 
   /**
-   * Carries the change out on the batch's overlay; returns what answers.
+   * Applies the change to the batch's overlay.
    *
-   * @param room for what needs it
-   * @param guarded runs an answer that may read records
-   * @param again is run when it may be tried anew
-   * @return empty where a holder has to hand over first, or room is looked for: the overlay is of
-   *     no use then
+   * @param room whether changes that need space are accepted
+   * @param guarded runs a reply that may read records
+   * @param again runs when a blocked change may be retried
+   * @return the action that replies; empty if the change waits for a holder's flush or for quota,
+   *     in which case the overlay must be discarded
    */
   Optional<Runnable> apply(
       NamespaceChange namespace,
@@ -250,7 +255,7 @@ final class QueuedChange<T> {
             ? n -> frame.apply(n, () -> change.apply(n))
             : n -> room.refusal();
     namespace.accounts().refuseWith(this::refusal);
-    // An attempt before may have been carried out while there was room.
+    // An earlier attempt may have succeeded before the disk became full.
     Result<T> result =
         asked.isPresent()
             ? namespace.once(asked.get().attempt(), asked.get().replay(), possible)
@@ -296,7 +301,7 @@ final class QueuedChange<T> {
         });
   }
 
-  /** A lack is final only once all partitions have said that they have no room. */
+  /** A shortfall is final only once all partitions have reported that they have no quota left. */
   private Errno refusal(Account account) {
     return switch (verdicts.getOrDefault(account, Lent.Verdict.UNKNOWN)) {
       case UNKNOWN, GIVEN -> Errno.EAGAIN;

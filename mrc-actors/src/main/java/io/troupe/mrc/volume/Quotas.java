@@ -18,11 +18,11 @@ import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
 /**
- * What a Volume does about quotas beside its changes: sets limits, counts what was there before,
- * and gives vouchers and allowances.
+ * Handles a Volume's quota requests: sets limits, counts existing inodes, and issues vouchers and
+ * allowances.
  */
 final class Quotas {
-  /** Inodes in a batch: some milliseconds. */
+  /** Inodes per batch, which take a few milliseconds. */
   private static final int STEP = 2_000;
 
   private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -36,7 +36,7 @@ final class Quotas {
   private final Surroundings around;
   private final Consumer<QueuedChange<?>> changes;
 
-  /** Files that may have vouchers, the one that was looked at longest ago first. */
+  /** Files that may have vouchers, least recently swept first. */
   private final SequencedSet<Long> vouched = new LinkedHashSet<>();
 
   private boolean counts;
@@ -68,7 +68,7 @@ final class Quotas {
     areOn = isOn;
   }
 
-  /** When the records count for the first time. */
+  /** Loads the state after the first recovery. */
   void begin() {
     if (records.areKept()) {
       vouched.addAll(records.vouchedFiles());
@@ -97,7 +97,7 @@ final class Quotas {
             .synced());
   }
 
-  /** What others have borrowed under an earlier limit, or taken under none, has to be known. */
+  /** Collects what other partitions borrowed under an earlier limit, or used without one. */
   private void limited(VolumeCommand.SetQuota c, Result<Boolean> result) {
     if (result.equals(Result.ok(true)) && partition.number() == 0) {
       lending.collect(
@@ -154,13 +154,13 @@ final class Quotas {
             .synced());
   }
 
-  /** The file has a voucher, which ends if its writer is gone. */
+  /** Tracks a file's voucher, so that it expires if its writer dies. */
   void vouched(long inode) {
     vouched.add(inode);
     sweepLater();
   }
 
-  /** Synced: if a loss of power took the allowance, its holder would exceed the limit. */
+  /** Synced: if a power failure lost the allowance, its holder would exceed the limit. */
   void allow(VolumeCommand.Allow c) {
     changes.accept(
         QueuedChange.<Amount>growing(
@@ -212,7 +212,7 @@ final class Quotas {
     }
   }
 
-  /** Looks at so many, some in each batch. */
+  /** Sweeps this many files, a page per batch. */
   private void sweep(int files) {
     List<Long> some =
         Stream.generate(vouched::removeFirst)

@@ -6,11 +6,11 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.Namespace;
 
-/** Answers what changes nothing, from the records of one partition. */
+/** Answers read-only commands from one partition's records. */
 final class Reads {
   private Reads() {}
 
-  /** Answers, but for names, which may lead elsewhere: see {@link Names}. */
+  /** Answers any read except lookups and listings, which may span partitions; see {@link Names}. */
   static void answer(VolumeCommand.Read read, Namespace namespace) {
     switch (read) {
       case VolumeCommand.GetAttributes c -> c.replyTo().tell(namespace.attributes(c.inode()));

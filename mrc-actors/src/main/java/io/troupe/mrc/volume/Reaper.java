@@ -32,48 +32,49 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Deletes the objects of files that are gone: works through the garbage records, a bounded number
- * at a time; a record goes when every OSD of the file has answered. An OSD that is away is asked
- * again later. New garbage is collected for a moment: an OSD syncs deletes that come together once,
- * and what people wait for is not behind each of them. The reaper also reminds File entities of
- * files without a name, so that a restart in between leaves none behind.
+ * Deletes the objects of deleted files. It processes a bounded number of garbage records at a time,
+ * and removes a record when all the file's OSDs have replied. Unreachable OSDs are retried later.
+ * New garbage is batched briefly, so that an OSD syncs once for many deletes and foreground
+ * requests do not queue behind each. The reaper also rechecks orphans, so that a restart leaks
+ * none.
  */
 final class Reaper {
-  /** Of one partition. */
+  /** The messages of one partition's reaper. */
   sealed interface Command {}
 
-  /** The partition serves. */
+  /** The partition has started serving. */
   record Begin() implements Command {}
 
-  /** The Volume knows who has what open: files without a name may be looked after. */
+  /** The Volume knows all opens, so orphans may be processed. */
   record OpensKnown() implements Command {}
 
-  /** New garbage, as its records have it. */
+  /** Reports new garbage records. */
   record Discarded(List<Garbage> files) implements Command {}
 
-  /** There may be garbage that nobody told of. */
+  /** There may be unreported garbage records. */
   record Rescan() implements Command {}
 
-  /** The garbage that it was asked for is on the disk, or that is not known. */
+  /** Reports whether the requested sync of the garbage records is known to have succeeded. */
   record Synced(boolean durable) implements Command {}
 
-  /** Garbage has been collected for long enough. */
   private record Collected() implements Command {}
 
   private record Tick() implements Command {}
 
   private record Deleted(long inode, boolean everywhere) implements Command {}
 
-  /** So long new garbage waits for more, unless there is enough for all that may be under way. */
+  /** How long new garbage waits for more, unless it already fills the concurrency limit. */
   static final Duration COLLECTING = Duration.ofMillis(400);
 
-  /** From so many files on an OSD is asked for all at once: it may leave each to be asked for. */
+  /**
+   * The minimum number of files for a bulk delete. The OSD may leave any to individual requests.
+   */
   static final int LEAST_TOGETHER = 4;
 
-  /** Orphans reminded of per tick. */
+  /** Orphans rechecked per tick. */
   private static final int MAX_ORPHANS = 1_000;
 
-  /** Files remembered to be deleted; the records know the rest. */
+  /** The limit of the in-memory queue. A rescan of the records finds the rest. */
   private static final int MAX_TODO = 10_000;
 
   private final ActorContext<Command> context;
@@ -86,21 +87,18 @@ final class Reaper {
   private final Set<Long> underWay = new HashSet<>();
   private final Deque<Garbage> todo = new ArrayDeque<>();
 
-  /**
-   * Garbage that may not be on the disk. To delete its objects then could leave the file without
-   * them.
-   */
+  /** Garbage that may not be durable. After a crash the file could reappear without its objects. */
   private List<Garbage> unsynced = new ArrayList<>();
 
-  /** Garbage of which the Volume will tell that it is on the disk. */
+  /** Garbage whose sync the Volume has yet to confirm. */
   private List<Garbage> syncing = List.of();
 
   private boolean opensKnown;
 
-  /** Records may exist that are neither under way nor to do. */
+  /** Whether there may be records that are neither in flight nor queued. */
   private boolean incomplete = true;
 
-  /** The looks through garbage and orphans go on behind these; 0 from the first. */
+  /** The inodes after which the garbage and orphan scans continue; 0 to start over. */
   private long garbageSeen;
 
   private long orphansSeen;
@@ -134,7 +132,7 @@ final class Reaper {
                     timers ->
                         new Reaper(context, partition, namespace, volume, entities, settings)
                             .behavior(timers)));
-    // A record that cannot be read must not keep all other files' objects for ever.
+    // An unreadable record must not block the deletion of all other files' objects.
     return Behaviors.supervise(reaper).onFailure(SupervisorStrategy.resume());
   }
 
@@ -217,8 +215,8 @@ final class Reaper {
   }
 
   /**
-   * Looks the records through only when some may have been missed: deleted ones slow the look down.
-   * It goes on where it ended before, so that files of an OSD that stays away hold up nobody.
+   * Scans the records only if some may have been missed, since tombstones slow the scan. It resumes
+   * where it stopped, so that files on an unreachable OSD do not starve the others.
    */
   private Behavior<Command> rescan() {
     if (incomplete && todo.isEmpty() && unsynced.isEmpty() && syncing.isEmpty()) {
@@ -245,7 +243,8 @@ final class Reaper {
       unsynced = new ArrayList<>();
       volume.tell(new VolumeEntity.SyncForReaper());
     }
-    if (underWay.size() <= settings.reapAtOnce() / 2) { // else they would go one by one
+    if (underWay.size() <= settings.reapAtOnce() / 2) {
+      // otherwise files would be deleted one by one
       deleteNext();
     }
     return Behaviors.same();
@@ -277,7 +276,7 @@ final class Reaper {
     places.forEach((inode, osds) -> delete(inode, osds, together));
   }
 
-  /** Those that the OSD has deleted; it is asked for each of the others then. */
+  /** Returns the files that the OSD has deleted in bulk. The others are requested individually. */
   private CompletableFuture<Set<Long>> deleteTogether(OsdId osd, List<Long> inodes) {
     if (inodes.size() < LEAST_TOGETHER || registry.view().protocol() < Protocol.BULK) {
       return CompletableFuture.completedFuture(Set.of());

@@ -3,14 +3,14 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 
-/** Whether what needs room can be done. */
+/** Whether a partition accepts changes that need disk space. {@code THERE} means that it does. */
 enum Room {
   THERE,
-  /** Not here; but another MRC has some, and is about to serve. */
+  /** The local disk is full, but another MRC with free space is about to take over. */
   SOON,
   NONE;
 
-  /** What is told to whoever needs some: to ask again, or that there is none. */
+  /** Returns the error for a change that needs space: EAGAIN or ENOSPC. */
   <T> Result<T> refusal() {
     return this == SOON
         ? Result.failed(Errno.EAGAIN, "an MRC that has room takes the partition over")

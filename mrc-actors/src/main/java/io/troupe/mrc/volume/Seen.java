@@ -1,13 +1,13 @@
 package io.troupe.mrc.volume;
 
-/** Which of somebody's numbered messages have come, as long as they are less than 64 apart. */
+/** Detects duplicates among a sender's numbered messages, within a sliding window of 64. */
 final class Seen {
   private long highest;
 
-  /** Bit n is set where the message n below the highest has come. */
+  /** Bit n is set if the message n below the highest has arrived. */
   private long window;
 
-  /** Whether that one has not come before; one that is too old to tell has. */
+  /** Records a message and returns whether it is new. One older than the window is a duplicate. */
   boolean isNew(long number) {
     if (number > highest) {
       long by = number - highest;

@@ -32,11 +32,11 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 
 /**
- * A partition while one node serves it: what {@link VolumeEntity} does, without its actor. Reads
- * are answered at once from the committed records, changes go into {@link Batches}; {@link Opens}
- * has who has which file open, {@link Neighbours} what concerns other partitions.
+ * Serves one partition on its master: the logic of {@link VolumeEntity}, without the actor. Reads
+ * are answered immediately from the committed records, and changes go to the {@link Batches}.
+ * {@link Opens} tracks open files, and {@link Neighbours} deals with other partitions.
  *
- * <p>One thread, no I/O, no clock of its own.
+ * <p>Single-threaded, with no I/O and an injected clock.
  */
 final class ServedPartition {
   private final PartitionId partition;
@@ -60,11 +60,11 @@ final class ServedPartition {
   private int clusterProtocol;
 
   /**
-   * Begins to serve; the records do not count yet.
+   * Creates a server whose requests wait for recovery.
    *
-   * @param placing the OSDs of a new file
-   * @param directories the partition of a new directory
-   * @param disk takes batches
+   * @param placing chooses the OSDs of a new file
+   * @param directories chooses the partition of a new directory
+   * @param disk persists the batches
    */
   ServedPartition(
       PartitionId partition,
@@ -195,7 +195,7 @@ final class ServedPartition {
     batches.whenCertain(() -> unasked(quotas::begin), Optional.empty());
   }
 
-  /** What the directory says of the volume now. */
+  /** Applies the volume's current policy and the protocol number from the DIR. */
   void goBy(VolumePolicy policy, int protocol) {
     boolean isUpgrade = clusterProtocol < protocol;
     clusterProtocol = protocol;
@@ -238,7 +238,7 @@ final class ServedPartition {
     batches.add(operation);
   }
 
-  /** Where a record cannot be read, the next look goes on with what this leaves undone. */
+  /** Runs background work. If a record is unreadable, the rest is left to the next run. */
   void unasked(Runnable action) {
     try {
       action.run();
@@ -247,14 +247,14 @@ final class ServedPartition {
     }
   }
 
-  /** To be called each second or so, where the volume has other partitions. */
+  /** Call about once a second if the volume has other partitions. */
   void look() {
     neighbours.look();
   }
 
-  // ---- what others ask
+  // ---- requests
 
-  /** Answers in the end, unless the partition is served by somebody else by then. */
+  /** Handles a request. A reply follows eventually, unless another node takes over first. */
   void ask(VolumeCommand.Asked command) {
     ask(command, () -> carryOut(command));
   }
@@ -271,7 +271,7 @@ final class ServedPartition {
     }
   }
 
-  /** Somebody else may serve since it was asked. */
+  /** Rechecks mastership, which may have moved while the request waited. */
   private void answerStill(VolumeCommand.Asked command, Runnable answer) {
     if (tenure.mayRead()) {
       answer(command, answer);
@@ -369,7 +369,7 @@ final class ServedPartition {
                   n -> n.endTruncate(c.inode(), c.truncateEpoch()), c.replyTo()::tell));
       case VolumeCommand.Relocate c when sizes.isMarked(c.inode()) -> settleSize(c);
       case VolumeCommand.Relocate c ->
-          // For good: the OSD is about to forget that it ever had it.
+          // Synced, because the source OSD is about to forget the file.
           change(
               QueuedChange.<Done>reclaiming(
                       n -> n.relocate(c.inode(), c.view(), c.from(), c.to()),
@@ -386,7 +386,7 @@ final class ServedPartition {
       case VolumeCommand.FindName c ->
           c.replyTo().tell(Result.ok(namespace.nameOf(c.inode(), c.directory(), c.cookie())));
       case VolumeCommand.ReleaseOrphan c -> {
-        // Seen in the batch: somebody may open it before that.
+        // Checked within the batch, since a client may open the file before then.
         change(
             QueuedChange.<Done>reclaiming(
                 n ->
@@ -401,9 +401,9 @@ final class ServedPartition {
   }
 
   /**
-   * Answers when nobody shows anything older.
+   * Answers a read once no client can still serve older cached state.
    *
-   * @param asked the command as it came
+   * @param asked the command as received, for a retry
    */
   private void read(long reader, VolumeCommand.Read read, VolumeCommand.Asked asked) {
     if (read instanceof VolumeCommand.ReadDirectory c) {
@@ -449,7 +449,7 @@ final class ServedPartition {
     c.replyTo().tell(opens.openAll(c, id, sizes::isRunning));
   }
 
-  /** The OSD that a file leaves is the only one that has its synced end. */
+  /** Delays a migration until the size is known, since only the source OSD has the synced end. */
   private void settleSize(VolumeCommand.Relocate c) {
     if (!grants().holdsBack(Author.NOBODY, List.of(c.inode()), () -> ask(c))) {
       c.replyTo().tell(SizeRecovery.refusal(c.inode()));
@@ -487,7 +487,7 @@ final class ServedPartition {
     return oversight.of(changes.operation(c, attempt), c, attempt);
   }
 
-  /** On the disk before the OSDs cut, which cannot be taken back. */
+  /** Synced before the OSDs truncate, which cannot be undone. */
   private QueuedChange<FileDescription> truncate(VolumeCommand.BeginTruncate c) {
     opens.entityTakesOver(c.inode());
     return QueuedChange.reclaiming(
@@ -503,7 +503,7 @@ final class ServedPartition {
         .synced();
   }
 
-  /** The file's objects are gone everywhere. */
+  /** Removes the garbage record of a file whose objects all OSDs have deleted. */
   void reaped(long inode) {
     change(
         QueuedChange.<Done>reclaiming(

@@ -6,8 +6,8 @@ import java.time.Duration;
 /**
  * How long a partition keeps the state of a silent client.
  *
- * @param lockGrace after which another client's request revokes its locks
- * @param timeout after which its session ends
+ * @param lockGrace the time after which another client's request revokes its locks
+ * @param timeout the time after which its session ends
  */
 public record SessionSettings(Duration lockGrace, Duration timeout) {
   static final SessionSettings DEFAULT =

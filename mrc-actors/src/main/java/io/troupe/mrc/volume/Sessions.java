@@ -42,16 +42,16 @@ final class Sessions implements LockSessions {
   private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
   private static final Duration TICK = Duration.ofSeconds(1);
 
-  /** A client that has missed so many renewals is not expected to answer or write soon. */
+  /** A client that has not renewed for this long is not expected to reply or write soon. */
   private static final Duration SILENT = Duration.ofSeconds(10);
 
-  /** Most files are closed sooner, as are the spare opens of a scan, and cost no record. */
+  /** Most files are closed sooner, as are a scan's speculative opens, and cost no record. */
   private static final long RECORD_AFTER_MILLIS = 3_500;
 
   private static final int RECORDS_PER_CHANGE = 256;
   private static final int MAX_SESSIONS = 50_000;
 
-  /** The state in memory. */
+  /** The partition's in-memory opens and locks. */
   interface Port {
     List<Long> openFiles(ActorRef<SessionEvent> actor);
 
@@ -121,7 +121,8 @@ final class Sessions implements LockSessions {
   /**
    * Answers a renewal.
    *
-   * @param isGraceOver files that are neither counted nor reserved are treated as closed by now
+   * @param isGraceOver whether files that are neither counted nor reserved are already treated as
+   *     closed
    */
   Result<SessionLease> renew(VolumeCommand.RenewSession c, Incarnation now, boolean isGraceOver) {
     if (c.verify().size() > VolumeCommand.MAX_REOPENED) {
@@ -261,7 +262,7 @@ final class Sessions implements LockSessions {
     }
   }
 
-  /** The last open of the file that is counted under this actor has gone. */
+  /** Handles this actor's last close of the file. */
   void closed(long inode, ActorRef<SessionEvent> actor) {
     ClientSession s = byActor.get(actor);
     if (s != null && !reservedOpens.of(inode).contains(s)) {
@@ -277,7 +278,7 @@ final class Sessions implements LockSessions {
     return !reservedOpens.of(inode).isEmpty();
   }
 
-  /** Whether the file is reserved for a session other than that one which is not silent. */
+  /** Whether the file is reserved for a responsive session other than the given one. */
   boolean isReservedForActive(long inode, Optional<ActorRef<SessionEvent>> except) {
     return isReserved(inode)
         && reservedOpens.of(inode).stream()

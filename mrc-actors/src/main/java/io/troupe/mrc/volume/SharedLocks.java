@@ -22,48 +22,53 @@ import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The locks of files that several clients lock. Each of these tells all that it has of a file and
- * all that it wants, and is answered what it got. So nothing rests on one message: what comes late
- * or twice changes nothing, and who begins anew has everything when all have told once.
+ * Arbitrates the locks of files that several clients lock. Each client reports all locks that it
+ * holds and wants on a file, and the reply lists what it was granted. Late and duplicate messages
+ * therefore change nothing, and a restarted Volume has the full state once every client has
+ * reported.
  *
- * <p>What a wish has got stays granted while the wish is told: the answer may not have come
- * through.
+ * <p>A lock stays granted while the client still lists its request, since the reply may have been
+ * lost.
  */
 final class SharedLocks {
   /**
-   * What keeps two clients from having the same lock. Only tests leave one out, to see it missed.
+   * The rules that ensure mutual exclusion. Only tests disable one, to verify that they detect it.
    */
   enum Rule {
-    /** What comes behind a later message is too old to count. */
+    /** A report that arrives after a newer one is ignored. */
     NEWEST_COUNTS,
-    /** What a client was given and may not know of stays its own. */
+    /** A client keeps a granted lock that it may not know about yet. */
     KEEP_GRANTED,
-    /** Nobody gets any before all have told what they had. */
+    /** No lock is granted until all clients have reported their earlier locks. */
     WAIT_FOR_ALL
   }
 
   private record Ticket(ActorRef<SessionEvent> session, long inode, long wish, Lock lock) {}
 
-  /** What is known of one client's locks of one file. */
+  /** One client's locks on one file. */
   private static final class Client {
-    /** Among the owners of locks, the same in all files: else nobody sees who waits for whom. */
+    /**
+     * Identifies the client among lock owners. It is the same for all files, to detect deadlocks.
+     */
     final long name;
 
-    /** Number of the last message of it that counted. */
+    /** The sequence number of the last accepted report. */
     long told;
 
-    /** All that it has told that it has. */
+    /** The held locks in the last report. */
     List<Lock> held = List.of();
 
-    /** Wishes that were granted since, and the locks. */
+    /** The locks granted since, by request number. */
     final Map<Long, Lock> granted = new TreeMap<>();
 
     final Set<Long> waiting = new HashSet<>();
 
-    /** How often others have asked since for what it has. */
+    /** The number of conflicting requests since the last report. */
     long wanted;
 
-    /** After so many it is called to tell again; rarer and rarer, since it may well know. */
+    /**
+     * The conflict count that triggers a request to report. It doubles, as the locks may be in use.
+     */
     long patience = WANTED_IN_VAIN;
 
     Client(long name, long told) {
@@ -71,7 +76,9 @@ final class SharedLocks {
       this.told = told;
     }
 
-    /** Until it tells so it may not know that it got a weaker lock than it had. */
+    /**
+     * Combines held and granted locks. A downgrade counts only once the client has confirmed it.
+     */
     FileLocks<Client> all() {
       FileLocks<Client> all = new FileLocks<>();
       held.forEach(all::put);
@@ -88,17 +95,17 @@ final class SharedLocks {
   private static final class SharedFile {
     final Map<ActorRef<SessionEvent>, Client> clients = new LinkedHashMap<>();
 
-    /** All have told that may have had locks before this file was heard of. */
+    /** Whether all clients that may have held locks before this entry was created have reported. */
     boolean isSettled;
   }
 
   /**
-   * Of one client and file. It counts before it wants one; in the midst of another that makes
-   * three.
+   * The limit per client and file. A client checks its count before a request, and a lock inside
+   * another splits that one into three.
    */
   private static final int MOST_HELD = 3 * VolumeCommand.MAX_LOCKS;
 
-  /** Who has locks tells so every few seconds. One who does not may not know that he has any. */
+  /** A client reports its locks every few seconds. A silent one may not know that it has any. */
   private static final int WANTED_IN_VAIN = 8;
 
   private final Map<Long, SharedFile> files = new HashMap<>();
@@ -107,9 +114,9 @@ final class SharedLocks {
   private final Set<Rule> rules;
 
   /**
-   * Without any.
+   * Creates an arbiter without locks.
    *
-   * @param wake has a client tell again of a file: there is news for it
+   * @param wake asks a client to report a file's locks again, because their state has changed
    */
   SharedLocks(BiConsumer<Long, ActorRef<SessionEvent>> wake, Set<Rule> rules) {
     this.wake = wake;
@@ -126,12 +133,14 @@ final class SharedLocks {
   }
 
   /**
-   * A client tells.
+   * Applies a client's report.
    *
-   * @param isSettled no unknown client can still report locks from before the Volume began
-   * @param isBlocked a known client has locks that it has not reported
-   * @param before number of what it told last, of any file: it may have closed this one since
-   * @param name the client's, in all files
+   * @param isSettled whether no unknown client can still report locks from before the Volume
+   *     started
+   * @param isBlocked whether a known client has locks that it has not reported
+   * @param before the sequence number of the client's last report for any file, since it may have
+   *     closed this one meanwhile
+   * @param name the client's id, the same for all files
    */
   Result<LocksTold> tell(
       VolumeCommand.TellLocks c, boolean isSettled, boolean isBlocked, long before, long name) {
@@ -155,7 +164,9 @@ final class SharedLocks {
         file.isSettled && !isBlocked ? answer(c, file, client, wishes) : LocksTold.UNSETTLED);
   }
 
-  /** What the client has given back, and does not want any more, is free for others. */
+  /**
+   * Replaces the client's state, and frees the locks that it has released or no longer requests.
+   */
   private void takeOver(VolumeCommand.TellLocks c, Client client, Map<Long, LockWish> wishes) {
     client
         .granted
@@ -189,13 +200,13 @@ final class SharedLocks {
         true, List.copyOf(client.granted.keySet()), List.copyOf(client.waiting), deadlocked);
   }
 
-  /** False where the client would wait for ever. */
+  /** Grants or queues a request if possible. Returns false on a deadlock. */
   private boolean grant(VolumeCommand.TellLocks c, Client client, LockWish w, Lock lock) {
     if (client.waiting.contains(w.number())) {
       if (!table.isDeadlock(c.inode(), lock)) {
         return true;
       }
-      // As long as a client had two names it was not seen.
+      // The deadlock was undetectable while a client had two ids.
       client.waiting.remove(w.number());
       List<Ticket> unused =
           table.giveUp(c.inode(), t -> t.session().equals(c.session()) && t.wish() == w.number());
@@ -213,8 +224,8 @@ final class SharedLocks {
   }
 
   /**
-   * Somebody would like to have what a client has. That may have closed the file and opened it
-   * again while an earlier message of it was on its way: then it does not know that it has locks.
+   * Counts a conflict, and occasionally asks the owner to report. If the owner closed and reopened
+   * the file while an earlier report was in transit, it does not know that it has locks.
    */
   private void wanted(long inode, SharedFile file, long name) {
     file.clients.forEach(
@@ -236,7 +247,7 @@ final class SharedLocks {
     }
   }
 
-  /** What keeps a client from a lock; of one that has told something of the file. */
+  /** Returns a conflicting lock, if any. The client must have sent a report for the file. */
   Result<List<Lock>> find(VolumeCommand.FindLock c) {
     SharedFile file = files.get(c.inode());
     Client client = file == null ? null : file.clients.get(c.session());
@@ -259,7 +270,7 @@ final class SharedLocks {
     return table.giveUp(inode, t -> true).stream().map(Ticket::session).toList();
   }
 
-  /** Those of the candidates whose locks conflict with a lock that another client wants. */
+  /** Returns the candidates whose locks conflict with a lock that another client wants. */
   List<ActorRef<SessionEvent>> conflicting(
       long inode, List<Lock> wanted, Predicate<ActorRef<SessionEvent>> isCandidate) {
     SharedFile file = files.get(inode);
@@ -271,7 +282,7 @@ final class SharedLocks {
             .toList();
   }
 
-  /** Nobody has anything to tell any more that he had before the partition began. */
+  /** Stops waiting for reports of locks from before the Volume started. */
   void settle() {
     files.forEach(
         (inode, file) -> {
@@ -283,9 +294,9 @@ final class SharedLocks {
   }
 
   /**
-   * A client has closed a file.
+   * Releases the locks of a client that has closed the file.
    *
-   * @return whether nobody has locks of it any more
+   * @return whether the file is now known to have no locks
    */
   boolean leave(long inode, ActorRef<SessionEvent> session) {
     SharedFile file = files.get(inode);
@@ -302,7 +313,7 @@ final class SharedLocks {
     return file.clients.isEmpty() && file.isSettled;
   }
 
-  /** Of which a client has told something. */
+  /** Returns the files for which a client has sent a report. */
   List<Long> filesOf(ActorRef<SessionEvent> session) {
     return files.entrySet().stream()
         .filter(e -> e.getValue().clients.containsKey(session))

@@ -47,6 +47,8 @@ final class SizeRecovery {
   private final Map<Long, Run> running = new HashMap<>();
 
   /**
+   * Creates the size recovery of one partition.
+   *
    * @param guarded runs an action that reads records, and reports it if they are unreadable
    */
   SizeRecovery(
@@ -64,7 +66,7 @@ final class SizeRecovery {
     this.guarded = guarded;
   }
 
-  /** Loads the marks, after the grants have begun and before any request is answered. */
+  /** Loads the marks, after the delegations are initialized and before any request is answered. */
   void begin() {
     namespace.sizeMarks().forEach(mark -> marks.put(mark.inode(), mark));
     List.copyOf(marks.values()).forEach(this::check);

@@ -10,11 +10,11 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Of the only node that keeps the partition: nobody else could act, and no other lease matters. */
+/** The leadership of an unreplicated partition, for which no other node can compete. */
 final class SoleTenure implements Tenure {
   private static final Logger LOG = LoggerFactory.getLogger(SoleTenure.class);
 
-  /** Stop changing things so long before the lease ends: a batch under way has to end within it. */
+  /** Changes stop this long before the lease expires, so that the batch in flight can finish. */
   private static final Duration MARGIN = Duration.ofSeconds(1);
 
   private final PartitionId partition;
@@ -25,10 +25,10 @@ final class SoleTenure implements Tenure {
   private Instant until = Instant.MIN;
 
   /**
-   * None yet.
+   * Creates a leadership that has no lease yet.
    *
-   * @param acquire asks for the partition's lease
-   * @param alone false from when on others are to keep the partition, too
+   * @param acquire requests the partition's lease
+   * @param alone becomes false when the partition is to be replicated
    */
   SoleTenure(PartitionId partition, Clock clock, Runnable acquire, BooleanSupplier alone) {
     this.partition = partition;

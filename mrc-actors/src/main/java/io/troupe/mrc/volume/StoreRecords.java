@@ -20,19 +20,19 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * The committed records of a partition, in the node's store. What transactions hold is looked at
- * with each change and each listing, and comes and goes with each move between partitions: it is
- * kept in memory, too, so that nobody walks over what was deleted in the store.
+ * A partition's committed records in the node's store. Transaction locks are also cached in memory:
+ * every change and listing reads them, and they are so short-lived that scans of the store would
+ * walk over many tombstones.
  */
 public final class StoreRecords implements Records {
   private final Reader reader;
   private final Map<Table, Index> indices;
   private final PartitionId partition;
 
-  /** Some thousand at most; empty where the reader is to be asked. */
+  /** A few thousand entries at most; empty if locks are read from the store. */
   private final Optional<NavigableMap<byte[], byte[]>> held;
 
-  /** The newest at any time. */
+  /** Creates a live view of the store. */
   public StoreRecords(Store store, PartitionId partition) {
     this(
         store,
@@ -56,12 +56,14 @@ public final class StoreRecords implements Records {
     this.held = held;
   }
 
-  /** As a snapshot of that store shows them. */
+  /** Returns the records in a snapshot of the same store. */
   StoreRecords at(Snapshot snapshot) {
     return new StoreRecords(snapshot, indices, partition, Optional.empty());
   }
 
-  /** A promise that nobody was told of yet binds nobody, so that what is in memory will do. */
+  /**
+   * The snapshot may use the lock cache, since a prepare has no effect until it is acknowledged.
+   */
   @Override
   public View view() {
     if (!(reader instanceof Store store)) {
@@ -71,7 +73,7 @@ public final class StoreRecords implements Records {
     return new View(new StoreRecords(snapshot, indices, partition, held), snapshot::close);
   }
 
-  /** Nobody knows which batches were written: looks all through. */
+  /** Rebuilds the lock cache when it is unknown which batches were written. */
   void readHolds() {
     NavigableMap<byte[], byte[]> found = held.orElseThrow();
     found.clear();
@@ -82,7 +84,7 @@ public final class StoreRecords implements Records {
     }
   }
 
-  /** These changes were committed. */
+  /** Applies committed changes to the lock cache. */
   void committed(List<RecordChange> changes) {
     NavigableMap<byte[], byte[]> known = held.orElseThrow();
     for (RecordChange change : changes) {

@@ -15,34 +15,34 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * What a partition needs of the node that serves it, beside the disk: clients that it watches, the
- * entities of its files, the volume's other partitions, and time.
+ * The services that a partition needs from its node, apart from the disk: client watches, File
+ * entities, the volume's other partitions, and time.
  */
 interface Surroundings extends Names.Others {
   /**
-   * Asks one of the volume's partitions, or this one. It is answered once, on this partition's
-   * thread: EAGAIN where no answer came, and then it may have been done or not.
+   * Sends a request to any of the volume's partitions. The callback runs once, on this partition's
+   * thread. EAGAIN means that no reply came and the outcome is unknown.
    */
   <T> void ask(
       int partition,
       Function<ActorRef<Result<T>>, VolumeCommand.Asked> command,
       Consumer<Result<T>> answer);
 
-  /** Does something after a while; without one, behind all that has come by now. */
+  /** Runs an action after a delay; with zero delay, after the messages that are already queued. */
   void later(Duration pause, Runnable action);
 
   /** A monotonic clock. Timers fire late, so periods are measured with it and not counted. */
   long nanos();
 
-  /** From now on the partition hears of the end of a client's session. */
+  /** Subscribes the partition to the termination of a client's session actor. */
   void watch(ActorRef<SessionEvent> session);
 
   void unwatch(ActorRef<SessionEvent> session);
 
-  /** Tells the entity of one of the partition's files. */
+  /** Sends a message to one of the partition's File entities. */
   void tellFile(long inode, FileCommand command);
 
-  /** Asks the entity of one of the partition's files; fails where it does not answer. */
+  /** Sends a request to one of the partition's File entities; fails if there is no reply. */
   <T> CompletionStage<Result<T>> askFile(
       long inode, Function<ActorRef<Result<T>>, FileCommand> command);
 
@@ -56,6 +56,6 @@ interface Surroundings extends Names.Others {
     return Optional.empty();
   }
 
-  /** For answers that nobody waits for. */
+  /** Returns a recipient that discards replies. */
   <T> ActorRef<T> nobody();
 }

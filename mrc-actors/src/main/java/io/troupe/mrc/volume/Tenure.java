@@ -5,53 +5,52 @@ import io.troupe.actors.lease.LeaseReply;
 
 /** The right of this node's Volume to act for its partition. Used on the Volume's thread. */
 interface Tenure {
-  /** Asks for it, or for more of it; called at the start and again and again. */
+  /** Requests or renews the lease. Called at the start and then periodically. */
   void claim();
 
-  /** What was answered to a claim. */
   void leased(LeaseReply reply);
 
-  /** Under which the group's log is to take what rests on the records of now. */
+  /** Returns the epoch that fences writes based on the current records. */
   Epoch logEpoch();
 
-  /** Under which to serve; NONE: not now. */
+  /** Returns the epoch in which to serve, or NONE if this node may not serve now. */
   Epoch epoch();
 
   /**
-   * Whether to go on with what began to serve under that epoch. Once it is false, what was known in
-   * memory may be wrong: somebody else may have served meanwhile.
+   * Whether a Volume that started in this epoch may continue. Once this is false, its in-memory
+   * state may be stale, because another node may have served.
    */
   boolean continues(Epoch begun);
 
-  /** Whether the records are the newest there are. */
+  /** Whether the local records are current. */
   boolean mayRead();
 
   boolean mayChange();
 
   /**
-   * Whether those who keep the partition take what needs room.
+   * Returns whether the partition's replicas accept changes that need space.
    *
    * @param here whether this node's store does
    */
   Room room(boolean here);
 
-  /** How much a batch may change before no more is added to it. */
+  /** Returns the size at which a batch accepts no more changes. */
   long batchBytes();
 
   /**
-   * A batch failed, and may be durable or not. True if the Volume may go on nevertheless; else
-   * somebody has to begin anew, under another epoch.
+   * Handles a failed batch with an unknown outcome. Returns true if the Volume may continue;
+   * otherwise a new one must start in another epoch.
    */
   boolean survivesFailure();
 
   /**
-   * Records cannot be read that others may have. Whether one of them is about to serve, who is to
-   * be asked then.
+   * Asks another member to take over because local records are unreadable. Returns whether one is
+   * about to do so, so that the client should retry.
    */
   default boolean handsOver() {
     return false;
   }
 
-  /** Whether requests that come before it begins are kept for then. */
+  /** Whether requests that arrive before the Volume serves are stashed instead of refused. */
   boolean keepsEarly();
 }

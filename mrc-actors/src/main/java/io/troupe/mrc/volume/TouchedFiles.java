@@ -5,11 +5,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Files whose modification time was set by hand lately. Clients tell of what they write up to a
- * second later: what was written before the time was set does not change it any more.
+ * Tracks files whose mtime was recently set explicitly. Clients report writes up to a second late,
+ * and an earlier write must not overwrite that mtime.
  */
 final class TouchedFiles {
-  /** More than are unpacked in a second. */
+  /** More files than an archive extraction creates in a second. */
   private static final int MAX = 10_000;
 
   private final Map<Long, FileTime> touched =
@@ -22,9 +22,9 @@ final class TouchedFiles {
         }
       };
 
-  /** By the clock of the MRC, as clients tell when they wrote. */
+  /** Records when the mtime was set, by the MRC's clock, which clients also use for write times. */
   void add(long inode, FileTime now) {
-    touched.remove(inode); // it is the youngest now
+    touched.remove(inode); // reinsertion makes it the newest entry
     touched.put(inode, now);
   }
 

@@ -5,11 +5,11 @@ import io.troupe.lsm.pekko.RecordChange;
 import java.util.List;
 
 /**
- * One batch of operations took effect. It carries the records as they are afterwards, so that
- * whoever applies it needs no logic.
+ * The journal event of one synced batch. It carries the resulting records, so applying it needs no
+ * logic.
  *
- * @param epoch of the partition's master
- * @param reclaims all of its operations free space
+ * @param epoch the epoch of the partition's master
+ * @param reclaims whether all its operations free space
  */
 public record VolumeCommitted(Epoch epoch, List<RecordChange> changes, boolean reclaims)
     implements VolumeEvent {}

@@ -38,57 +38,58 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * The Volume entity: the actor of a {@link ServedPartition}. It serves as long as it has the {@link
- * Tenure} of its partition, whose epoch stands in every event, and starts a new committer when one
- * has failed.
+ * The Volume entity: the actor of a {@link ServedPartition}. It serves for as long as it has its
+ * partition's {@link Tenure}, whose epoch every event carries, and replaces a failed committer.
  */
 public final class VolumeEntity {
   /**
-   * Under which a node writes that keeps a partition alone. It is nobody's in a log that is begun
-   * later, so that this takes nothing which was on its way before: epochs of leases and of logs are
-   * numbers of two kinds, and may be the same.
+   * The epoch of an unreplicated partition's writes. A log created later never uses it, and so
+   * refuses writes that were still in flight. A lease epoch would not do, since it may equal a log
+   * epoch.
    */
   public static final Epoch WITHOUT_LOG = new Epoch(1);
 
   private static final Duration FORGET_INTERVAL = Duration.ofHours(6);
 
-  /** A transaction takes some milliseconds, unless somebody failed. */
+  /** A transaction takes a few milliseconds unless a node has failed. */
   private static final Duration LOOK_INTERVAL = Duration.ofSeconds(1);
 
   private static final int MAX_STASHED = 10_000;
 
-  /** Is carried out whatever the records say. */
+  /** A command that runs without waiting for recovery. */
   interface Upkeep extends VolumeCommand.Local {}
 
   /** Tells the entity to stop. */
   public record Stop() implements Upkeep {}
 
-  /** Tells the entity that it may serve: what nobody asks for is to go on, too. */
+  /**
+   * Wakes the entity when it may serve, so that background work resumes without a client request.
+   */
   public record Begin() implements Upkeep {}
 
   private record Leased(LeaseReply reply) implements Upkeep {}
 
   private record Renew() implements Upkeep {}
 
-  /** From the reaper: the file's objects are gone everywhere. */
+  /** From the reaper: all OSDs have deleted the file's objects. */
   record Reaped(long inode) implements VolumeCommand.Local {}
 
-  /** From the reaper: it is to be told when all that was committed is on the disk. */
+  /** From the reaper: requests a notification when all earlier commits are synced. */
   record SyncForReaper() implements VolumeCommand.Local {}
 
   /**
-   * From the reaper: a file without a name is still there. Its File entity hears of it from the
-   * Volume only, behind the opens that the Volume may still hand over.
+   * From the reaper: an orphan still exists. Only the Volume notifies the File entity, so that the
+   * message follows any opens that the Volume forwards.
    */
   record Nameless(long inode) implements VolumeCommand.Local {}
 
-  /** Old outcomes of changes may be forgotten. */
+  /** Starts the deletion of old stored outcomes. */
   private record ForgetOutcomes() implements VolumeCommand.Local {}
 
-  /** Clients have had their time to tell what they have open. */
+  /** The grace period for reporting open files has ended. */
   private record GraceOver() implements VolumeCommand.Local {}
 
-  /** Transactions of which nobody has told more are looked after. */
+  /** Resumes stalled transactions. */
   private record Look() implements VolumeCommand.Local {}
 
   private final ActorContext<VolumeCommand> context;
@@ -101,12 +102,11 @@ public final class VolumeEntity {
   private final Destruction destruction;
   private final Forgetting forgetting;
 
-  /** Whether the volume has other partitions. */
   private final boolean hasNeighbours;
 
   private final Tenure tenure;
 
-  /** Under which it began to serve. */
+  /** The epoch in which the entity began to serve. */
   private final Epoch epoch;
 
   private boolean stopping;
@@ -160,12 +160,12 @@ public final class VolumeEntity {
   }
 
   /**
-   * The entity of one partition on this node.
+   * Creates the entity of one partition on this node.
    *
-   * @param directories the partition of a new directory; {@link DirectoryPlacement#WITH_PARENT}
-   *     where there is but one
-   * @param group where the partition is kept by other nodes, too
-   * @param alone else, until when this node may keep it without a log
+   * @param directories chooses the partition of a new directory; {@link
+   *     DirectoryPlacement#WITH_PARENT} if there is only one
+   * @param group present if the partition is replicated
+   * @param alone otherwise, whether this node may still serve it without a log
    */
   public static Behavior<VolumeCommand> create(
       PartitionId partition,
@@ -224,7 +224,7 @@ public final class VolumeEntity {
     entities.tellHere(cell, new LeaseCommand.Acquire(cell, settings.leaseDuration(), replies));
   }
 
-  /** What the records say counts only once it may serve: until then nothing is begun. */
+  /** Waits for leadership. Nothing starts before that, since the records may be stale. */
   private static Behavior<VolumeCommand> waiting(
       PartitionId partition,
       Tenure tenure,
@@ -257,7 +257,7 @@ public final class VolumeEntity {
         });
   }
 
-  // ---- tenure
+  // ---- leadership
 
   private Behavior<VolumeCommand> begin(TimerScheduler<VolumeCommand> timers) {
     context.getLog().info("partition={} epoch={} event=serving", partition, epoch.number());
@@ -270,7 +270,7 @@ public final class VolumeEntity {
     if (served.namespace().isInitialized()) {
       timers.startSingleTimer(new GraceOver(), settings.reopenGrace());
     } else {
-      graceOver(); // Of a new volume nobody has anything open.
+      graceOver(); // A new volume has no open files.
     }
     return serving();
   }
@@ -281,7 +281,9 @@ public final class VolumeEntity {
     }
   }
 
-  /** Another may serve, or have served: what is in memory counts no more, nor do later answers. */
+  /**
+   * Stops, because another node may have served, so in-memory state and later replies are invalid.
+   */
   private Behavior<VolumeCommand> ended() {
     context.getLog().info("partition={} epoch={} event=ended", partition, epoch.number());
     String why = "partition " + partition + " gets another master";
@@ -367,7 +369,7 @@ public final class VolumeEntity {
     view.volume(partition.volume()).ifPresent(v -> served.goBy(v.policy(), view.protocol()));
   }
 
-  /** When nothing waits any more. What is open clients tell the next one. */
+  /** Stops once no request is pending. Clients report their open files to the next Volume. */
   private Behavior<VolumeCommand> stop() {
     return batches.isIdle() ? Behaviors.stopped() : Behaviors.same();
   }
@@ -383,7 +385,7 @@ public final class VolumeEntity {
             ? Optional.of(root(failed.cause()))
             : Optional.empty();
     if (cause.filter(VolumeEntity::isRefusal).isPresent()) {
-      // As when the disks became full after the batch was made: nothing is uncertain.
+      // For example, the disks filled up after the batch was built. It was definitely not written.
       batches.refused(cause.get().toString());
     } else if (tenure.survivesFailure()) {
       cause.ifPresent(
@@ -407,7 +409,7 @@ public final class VolumeEntity {
     return cause;
   }
 
-  /** Whether the group's log has certainly not taken a batch, and may take another one. */
+  /** Whether the group's log has definitely refused a batch, and may accept another. */
   private static boolean isRefusal(Throwable cause) {
     return cause instanceof ProposalException refusal
         && (refusal.kind() == ProposalException.Kind.NO_SPACE

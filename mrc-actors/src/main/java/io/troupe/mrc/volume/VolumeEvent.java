@@ -4,9 +4,9 @@ import io.troupe.actors.id.Epoch;
 import io.troupe.actors.serialization.KryoSerializable;
 import io.troupe.lsm.pekko.RecordedEvent;
 
-/** One batch of operations took effect. */
+/** The journal event of one batch of metadata changes. */
 public sealed interface VolumeEvent extends RecordedEvent, KryoSerializable
     permits VolumeCommitted, VolumeLogged {
-  /** {@link Tenure#logEpoch} of when the records were read that it changes. */
+  /** Returns the {@link Tenure#logEpoch} in which the batch was built. */
   Epoch epoch();
 }

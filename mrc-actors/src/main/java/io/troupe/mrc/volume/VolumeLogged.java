@@ -5,7 +5,7 @@ import io.troupe.lsm.Durability;
 import io.troupe.lsm.pekko.RecordChange;
 import java.util.List;
 
-/** As {@link VolumeCommitted}, of operations that do not wait for the disk. */
+/** Like {@link VolumeCommitted}, for a batch that is acknowledged before it is synced. */
 public record VolumeLogged(Epoch epoch, List<RecordChange> changes, boolean reclaims)
     implements VolumeEvent {
   @Override

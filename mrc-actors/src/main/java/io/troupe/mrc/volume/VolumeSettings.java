@@ -7,15 +7,15 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Of the MRC's entities.
+ * The settings of the MRC's entities.
  *
  * @param maxBatch operations committed together
- * @param maxPending operations that may wait; beyond it they are refused with EAGAIN
- * @param maxOpens opens that a Volume counts by itself; File entities count those beyond
+ * @param maxPending operations that may wait; further ones are refused with EAGAIN
+ * @param maxOpens opens that a Volume counts itself; File entities count further ones
  * @param reapAtOnce files whose objects are deleted at a time
- * @param reapInterval how often deletions that failed are tried again
- * @param durability of volumes that have none of their own
- * @param reopenGrace how long after its begin a Volume takes every file for one that may be open
+ * @param reapInterval how often failed deletions are retried
+ * @param durability the default for volumes without their own setting
+ * @param reopenGrace how long after its start a Volume treats every file as possibly open
  * @param claimTimeout how long requests wait for the buffered changes of a silent mount
  */
 public record VolumeSettings(
@@ -34,15 +34,15 @@ public record VolumeSettings(
     SessionSettings sessions) {
   private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The term of a delegation. */
+  /** The duration of a delegation lease. */
   private static final Duration MIN_CLAIM_TIMEOUT = Duration.ofSeconds(3);
 
   private static final Duration GRACE = Duration.ofSeconds(15);
 
-  /** Space is not given back before. */
+  /** No space is reclaimed during the grace period. */
   private static final Duration MAX_GRACE = Duration.ofMinutes(10);
 
-  /** With the usual time for clients to tell what they have open. */
+  /** Creates settings with the default grace period and timeouts. */
   public VolumeSettings(
       int maxBatch,
       int maxPending,
@@ -70,7 +70,7 @@ public record VolumeSettings(
         SessionSettings.DEFAULT);
   }
 
-  /** Where each change is on the disk before it is acknowledged. */
+  /** Creates settings that sync each change before it is acknowledged. */
   public VolumeSettings(
       int maxBatch,
       int maxPending,
@@ -97,12 +97,12 @@ public record VolumeSettings(
   /**
    * Reads {@code troupe.mrc}.
    *
-   * @param troupe with {@code gateway}, too: clients have to notice a begin in time
+   * @param troupe must also contain {@code gateway}, to check that clients notice a restart in time
    */
   public static VolumeSettings of(Config troupe) {
     Config c = troupe.getConfig("mrc");
     Duration grace = c.getDuration("reopen-grace");
-    // A client asks, is told, and tells; one attempt may be lost.
+    // A client polls, learns of the restart, and reports; one attempt may be lost.
     Duration least =
         troupe
             .getDuration("gateway.report-interval")

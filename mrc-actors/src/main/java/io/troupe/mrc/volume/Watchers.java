@@ -11,14 +11,14 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Answers those who watch a partition. They are told only what is on the disk: else a loss of power
- * would give the same numbers to other changes.
+ * Answers polls of a partition's change feed. Only synced notices are returned, since a power
+ * failure could otherwise reassign their sequence numbers.
  */
 final class Watchers {
   /** Less than a client waits for an answer. */
   private static final Duration WAIT = Duration.ofMillis(500);
 
-  /** More are answered at once. */
+  /** Further polls are answered without waiting. */
   private static final int MAX_WAITING = 1_000;
 
   private final Surroundings around;

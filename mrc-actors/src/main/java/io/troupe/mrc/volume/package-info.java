@@ -1,6 +1,6 @@
 /**
- * The Volume entity: takes commands, commits what they change in batches, answers. Start with
- * {@link io.troupe.mrc.volume.VolumeEntity}.
+ * The Volume entity, which serves one partition: it answers reads, and commits changes in batches.
+ * Start with {@link io.troupe.mrc.volume.VolumeEntity}.
  */
 @NullMarked
 package io.troupe.mrc.volume;

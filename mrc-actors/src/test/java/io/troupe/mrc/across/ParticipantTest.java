@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** A partition that has promised something, and hears nothing of some coordinators. */
+/** Tests a prepared participant that hears nothing from its coordinators. */
 class ParticipantTest {
   private static final int AWAY = 1;
   private static final int THERE = 2;
@@ -120,7 +120,7 @@ class ParticipantTest {
     }
   }
 
-  /** One of them does not answer, the other one has dropped everything. */
+  /** One coordinator is unreachable, and the other has aborted everything. */
   private static final class Coordinators implements Peers {
     @Override
     public void attributes(long inode, Consumer<Result<Attributes>> answer) {

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The File entity between a Volume and OSDs that answer what the test says. */
+/** Tests the File entity against a scripted Volume and scripted OSDs. */
 final class FileEntityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final OsdId FIRST = new OsdId(new UUID(7, 1));
@@ -96,7 +96,7 @@ final class FileEntityTest {
     entity = entity();
   }
 
-  // ---- what is asked and answered
+  // ---- requests and replies
 
   private Attributes attributes(long size, int epoch) {
     FileTime t = FileTime.EPOCH;
@@ -145,7 +145,7 @@ final class FileEntityTest {
     e.replyTo().tell(Result.ok(attributes(size, epoch)));
   }
 
-  /** All OSDs are asked for the cut, and answer. */
+  /** Expects the truncate at both OSDs, and sends their replies. */
   private void cut(int epoch, long size, Result<Done> first, Result<Done> second) {
     Map<String, Result<Done>> ids = new HashMap<>();
     ids.put(EntityIds.replica(FIRST, FIRST.node(), file), first);
@@ -195,7 +195,7 @@ final class FileEntityTest {
     entity.tell(new FileCommand.Unlinked());
   }
 
-  /** The inode is given back, and the entity has nothing left to do. */
+  /** Expects the entity to release the inode and stop. */
   private void released() {
     VolumeCommand.ReleaseOrphan r = around.volumeGets(VolumeCommand.ReleaseOrphan.class);
     assertThat(r.inode()).isEqualTo(file.inode());
@@ -203,7 +203,9 @@ final class FileEntityTest {
     closes.expectTerminated(entity, TestNode.LIMIT);
   }
 
-  /** Nothing was asked of the Volume so far: what it gets next is this. */
+  /**
+   * Verifies that no release was sent, by checking that a new request is the Volume's next message.
+   */
   private void notReleased() {
     TestProbe<SessionEvent> other = node.probe();
     ask(other);
@@ -211,7 +213,7 @@ final class FileEntityTest {
     failsWith(Errno.EIO);
   }
 
-  // ---- who holds the file
+  // ---- open counts
 
   @Test
   void anUnlinkedFileThatNobodyHoldsIsReleased() {
@@ -245,7 +247,7 @@ final class FileEntityTest {
     notReleased();
   }
 
-  /** What an OSD tells may be late: it is asked, and says the same. */
+  /** Reports a migration, and confirms it when the entity checks that the report is current. */
   private void moved(OsdId to, TestProbe<Result<Noted>> osd) {
     entity.tell(new FileCommand.Moved(FIRST, osd.ref()));
     describe(described(0, 0));
@@ -437,7 +439,7 @@ final class FileEntityTest {
     released();
   }
 
-  // ---- over restarts
+  // ---- restarts
 
   @Test
   void whoHoldsAnUnlinkedFileSurvivesACrash() {
@@ -549,7 +551,7 @@ final class FileEntityTest {
         new FileCommand.Truncate(attempt, size, Optional.of(session.ref()), 0, answers.ref()));
   }
 
-  /** Before anything is noted all OSDs say that they are there. */
+  /** Answers the probes that all OSDs get before the truncate is committed. */
   private void allAnswer() {
     describe(described(10, 0));
     cut(0, 0, DONE, DONE);
@@ -566,7 +568,7 @@ final class FileEntityTest {
     end(1, 100);
   }
 
-  /** The Volume would otherwise cut at the old size, and with it all that was written since. */
+  /** The Volume would otherwise truncate to the old size, and discard everything written since. */
   @Test
   void aTruncateFirstClearsACutWhoseEndTheMrcHasLost() {
     truncate(100);
@@ -623,7 +625,7 @@ final class FileEntityTest {
     node.pass(TIMEOUT);
 
     failsWith(Errno.EAGAIN);
-    notReleased(); // nor was anything asked of the Volume
+    notReleased(); // the Volume got no further request
   }
 
   @Test

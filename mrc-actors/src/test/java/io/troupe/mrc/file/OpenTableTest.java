@@ -25,7 +25,7 @@ class OpenTableTest {
     return TestInbox.<SessionEvent>create(name).getRef();
   }
 
-  /** One step: which session, and 0 and 1 to open, 2 to close, 3 to forget, 4 to restart. */
+  /** Each step encodes a session and an action: 0 and 1 open, 2 closes, 3 forgets, 4 restarts. */
   @Property(tries = 300)
   void countsAsAMapWould(@ForAll @Size(max = 40) List<@IntRange(max = 14) Integer> steps) {
     OpenTable real = new OpenTable();

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where to a file moves, of OSDs that answer what the test says. */
+/** Tests the choice of a migration's target against scripted OSDs. */
 final class RelocationTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(3, 3)), 7);
   private static final OsdId HOME = new OsdId(new UUID(7, 1));
@@ -125,7 +125,7 @@ final class RelocationTest {
                     Optional.empty())));
   }
 
-  /** An OSD is asked for its move, and perhaps to begin one. */
+  /** Expects a status query, or a request to start a migration, at an OSD. */
   private void asked(OsdId osd, Optional<OsdId> to, MoveStatus answer) {
     ShardingEnvelope<ReplicaCommand> asked = around.replicaGets();
     assertThat(EntityIds.replica(asked.entityId()).osd()).isEqualTo(osd);
@@ -181,7 +181,7 @@ final class RelocationTest {
     CompletableFuture<Result<ReplicasStatus>> answer = oneCopy();
     describe(1, HOME);
     asked(HOME, Optional.empty(), NOTHING);
-    // It may have holes.
+    // The file may be sparse.
     ReplicaCommand.Describe d = (ReplicaCommand.Describe) around.replicaGets().message();
     d.replyTo().tell(Result.ok(new ReplicaDescription(0, 1, List.of(0L), 2L << 30)));
 

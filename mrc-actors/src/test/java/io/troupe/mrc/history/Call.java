@@ -3,12 +3,11 @@ package io.troupe.mrc.history;
 import java.util.Optional;
 
 /**
- * One operation as its client saw it. Times are those of one clock that all share, or the order of
- * events; no two are the same.
+ * One operation as its client saw it. Times are distinct, and come from a shared or logical clock.
  *
- * @param answer empty where the client never learned of one: then it may have been carried out at
- *     any time after it began, or not at all
- * @param ended of no meaning where there is no answer
+ * @param answer empty if the client got no reply; the operation may then have taken effect at any
+ *     time after its start, or never
+ * @param ended meaningless without a reply
  */
 public record Call<O, A>(String client, O operation, Optional<A> answer, long began, long ended) {
   public static <O, A> Call<O, A> answered(

@@ -11,14 +11,14 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Looks for an order in which a service that carries out one operation at a time could have given
- * all the answers of a history, where a call that ended before another began comes first.
+ * Searches for a sequential order that explains all replies of a history, and in which a call that
+ * ended before another began comes first.
  *
- * <p>It is the search of Wing and Gong (Testing and verifying concurrent objects, 1993): any call
- * that nothing left ends before may be next. As Lowe has it (Testing for linearizability, 2017),
- * what was tried is remembered: the calls that are done with the state that they led to. The
- * problem is NP-complete, so the number of steps has a bound. One step deep for each call: made for
- * histories of up to some thousand.
+ * <p>This is the search of Wing and Gong (Testing and verifying concurrent objects, 1993): a call
+ * may be next if no remaining call ended before it began. Following Lowe (Testing for
+ * linearizability, 2017), visited pairs of completed calls and state are memoized. The problem is
+ * NP-complete, so the steps are bounded. The search recurses once per call, which suits histories
+ * of a few thousand calls.
  */
 public final class Linearizability<S, O, A> {
   private final Model<S, O, A> model;
@@ -37,9 +37,9 @@ public final class Linearizability<S, O, A> {
   }
 
   /**
-   * Judges a history, in any order.
+   * Checks a history, whose calls may be listed in any order.
    *
-   * @param maxSteps operations that are tried on the model before the search is given up
+   * @param maxSteps the number of model operations after which the search gives up
    */
   public static <S, O, A> Verdict check(
       Model<S, O, A> model, List<Call<O, A>> calls, long maxSteps) {
@@ -52,8 +52,8 @@ public final class Linearizability<S, O, A> {
   }
 
   /**
-   * The same where operations with different keys do not concern each other: a history is
-   * linearizable if that of each key is (Herlihy and Wing, 1990), and these are much shorter.
+   * Checks a history in which operations on different keys are independent. It is linearizable if
+   * each key's much shorter history is (Herlihy and Wing, 1990).
    */
   public static <K, S, O, A> Verdict checkEach(
       Function<O, K> key, Model<S, O, A> model, List<Call<O, A>> calls, long maxSteps) {
@@ -74,14 +74,14 @@ public final class Linearizability<S, O, A> {
     return worst;
   }
 
-  /** Whether the calls that are left explain themselves from a state on. */
+  /** Whether the remaining calls can be linearized from this state. */
   private boolean fits(S state, int from) {
     int first = done.nextClearBit(from);
     long end = firstEnd(first);
     if (end == Long.MAX_VALUE) {
-      return true; // Those without an answer need not have happened.
+      return true; // Unanswered calls need not have taken effect.
     }
-    // Most of those without an answer came to nothing: they are tried where nothing else fits.
+    // Most unanswered calls had no effect, so try them last.
     return anyNext(state, first, end, true) || anyNext(state, first, end, false);
   }
 
@@ -94,7 +94,7 @@ public final class Linearizability<S, O, A> {
     return false;
   }
 
-  /** When the first of the calls ends that are left: no other can follow one that begins later. */
+  /** Returns the earliest end of a remaining call. No call that begins later can be next. */
   private long firstEnd(int first) {
     long end = Long.MAX_VALUE;
     for (int i = first; i < calls.size() && calls.get(i).began() < end; i++) {
@@ -112,7 +112,7 @@ public final class Linearizability<S, O, A> {
     boolean possible =
         call.answer().isPresent()
             ? call.answer().get().equals(step.answer())
-            : !step.state().equals(state); // Else it is as if it had not happened.
+            : !step.state().equals(state); // A no-op is equivalent to omitting the call.
     if (!possible) {
       return false;
     }

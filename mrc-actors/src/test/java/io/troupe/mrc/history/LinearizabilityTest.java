@@ -124,7 +124,7 @@ final class LinearizabilityTest {
     assertThat(Linearizability.check(REGISTER, calls, 10_000)).isEqualTo(Verdict.UNDECIDED);
   }
 
-  /** Whatever the moments in which a true register is used, and one answer that it did not give. */
+  /** Histories of a correct register pass with any timing, and fail with one forged reply. */
   @Test
   void tellsATrueRegisterFromOneThatLies() {
     for (int seed = 0; seed < 2_000; seed++) {
@@ -132,7 +132,7 @@ final class LinearizabilityTest {
       List<Call<Op, Integer>> calls = new ArrayList<>();
       int value = 0;
       for (int i = 1; i <= 40; i++) {
-        long at = i * 1_000L; // carried out then; others' calls reach over it
+        long at = i * 1_000L; // the linearization point; other calls overlap it
         long began = at - random.nextInt(3_000) * 2L - 1;
         long ended = at + random.nextInt(3_000) * 2L + 1;
         boolean writes = random.nextBoolean();

@@ -1,14 +1,11 @@
 package io.troupe.mrc.history;
 
-/**
- * What a service does that carries out one operation at a time. States are values: they are
- * compared, and never change.
- */
+/** The sequential specification of a service. States are immutable and compared by value. */
 public interface Model<S, O, A> {
   S initial();
 
   Step<S, A> apply(S state, O operation);
 
-  /** What an operation leaves behind, and what it is answered. */
+  /** The state after an operation, and the operation's reply. */
   record Step<S, A>(S state, A answer) {}
 }

@@ -1,11 +1,11 @@
 package io.troupe.mrc.history;
 
-/** What is known of a history. */
+/** The result of checking a history. */
 public enum Verdict {
-  /** There is an order of its calls, each between its beginning and its end, that explains it. */
+  /** Some order, with each call taking effect between its start and end, explains the history. */
   LINEARIZABLE,
-  /** There is none. */
+  /** No order explains the history. */
   VIOLATED,
-  /** The search was given up. */
+  /** The search reached its step limit. */
   UNDECIDED
 }

@@ -1,7 +1,6 @@
 /**
- * Whether what clients were answered can be explained by one service that does one thing at a time.
- * {@link io.troupe.mrc.history.Linearizability} judges, a {@link io.troupe.mrc.history.Model} says
- * what the service does.
+ * Checks client histories for linearizability. {@link io.troupe.mrc.history.Linearizability}
+ * searches for a valid order, and a {@link io.troupe.mrc.history.Model} specifies the service.
  */
 @NullMarked
 package io.troupe.mrc.history;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Access control lists are as acl(5) has them. */
+/** Tests that access control lists follow acl(5). */
 class AclTest {
   private final SmallVolume volume = new SmallVolume();
 
@@ -78,7 +78,7 @@ class AclTest {
     String inherited = "u::7 u:5:7 g::5 m::7 o::5";
     set(directory, Acl.DEFAULT, inherited);
     assertThat(permissions(directory)).isEqualTo(0755);
-    Caller maker = new Caller(1, 1, 0022); // who wants 0666, and has a umask of 022
+    Caller maker = new Caller(1, 1, 0022); // requests 0666 with a umask of 022
 
     long file =
         volume

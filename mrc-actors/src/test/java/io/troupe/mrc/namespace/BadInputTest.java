@@ -20,7 +20,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** What no kernel sends, but a client of the protocol can: refused, and nothing has changed. */
+/**
+ * Tests that invalid requests, which a protocol client can send but no kernel does, are refused
+ * without effect.
+ */
 class BadInputTest {
   private static final long NOWHERE = 4711;
   private static final Name LONG = Name.of("x".repeat(256));
@@ -43,7 +46,7 @@ class BadInputTest {
   private final long file = volume.file("file");
   private final long directory = volume.directory("directory");
 
-  /** Everything that makes an entry, by the directory and name of what it makes. */
+  /** Returns all operations that would create this entry. */
   private Map<String, Function<NamespaceChange, Result<?>>> makers(long parent, Name name) {
     return Map.of(
         "create", n -> n.createFile(parent, name, 0644, Caller.ROOT, true),

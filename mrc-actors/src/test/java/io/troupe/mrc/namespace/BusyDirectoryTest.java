@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Files come from other partitions all the time: at each moment some transaction is open. */
+/**
+ * Tests a directory that always has an open transaction moving in a file from another partition.
+ */
 class BusyDirectoryTest {
   private static final int MOVES = 50;
 

@@ -29,7 +29,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
-/** Every record is read as it was written, and keys lie in the order that scans rely on. */
+/** Tests that every record round-trips, and that keys sort in the order that scans rely on. */
 class CodecTest {
   @Property
   void inodes(
@@ -81,7 +81,7 @@ class CodecTest {
     stored[0]++;
     assertThatThrownBy(() -> InodeCodec.decode(5, stored)).hasMessageContaining("inode 5");
     stored[0]--;
-    stored[1] |= (byte) 0x80; // of a later version: something follows that is not known here
+    stored[1] |= (byte) 0x80; // a future version's flag, which implies an unknown field
     assertThatThrownBy(() -> InodeCodec.decode(5, stored)).hasMessageContaining("flags");
   }
 
@@ -141,7 +141,7 @@ class CodecTest {
   @Property
   void keysOfAPartitionLieTogether(
       @ForAll long high, @ForAll long low, @ForAll @IntRange(max = 0xffff) int number) {
-    // A uuid of ones cannot be followed, and is none that is ever drawn.
+    // An all-ones UUID has no successor, and is never generated.
     PartitionId partition = new PartitionId(new VolumeId(new UUID(high & ~1L, low)), number);
     Keys keys = new Keys(partition.volume());
     long first = (long) number << PartitionId.INODE_BITS;

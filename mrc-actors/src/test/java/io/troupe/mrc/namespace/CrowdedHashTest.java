@@ -18,8 +18,8 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.lifecycle.BeforeTry;
 
 /**
- * Names of one hash in one directory. Nobody finds two such names by chance, so strangers are put
- * where they would lie.
+ * Tests names with the same hash in one directory. Real collisions are too rare, so unrelated
+ * entries are planted in the bucket.
  */
 class CrowdedHashTest {
   private static final PartitionId PARTITION =
@@ -81,7 +81,7 @@ class CrowdedHashTest {
     Share promised = new Share.Entry(DIRECTORY, NAME, 0, 7, 0);
     tree.hold(promised, new TransactionId(1, 2, 3));
 
-    // Somebody else's name of the same hash would lie there, too.
+    // Any other name with this hash would need the same slot.
     assertThat(tree.enter(DIRECTORY, NAME, 8)).isFalse();
 
     tree.release(promised);

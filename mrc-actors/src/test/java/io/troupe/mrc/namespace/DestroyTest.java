@@ -23,7 +23,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.lifecycle.BeforeTry;
 
-/** Removing a volume step by step, each step a commit of its own. */
+/** Tests the removal of a volume in steps, each with its own commit. */
 class DestroyTest {
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
   private static final XLocSet XLOCS =

@@ -11,20 +11,18 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Records in memory: what a store holds after its commits. */
+/** An in-memory stand-in for a store's committed records. */
 public final class MapRecords implements Records {
   private final Map<Table, NavigableMap<byte[], byte[]>> tables = new EnumMap<>(Table.class);
 
   private volatile Optional<byte[]> unreadable = Optional.empty();
 
-  /**
-   * The disk does not give the records of that inode back when somebody reads one the next time.
-   */
+  /** Makes the next read of this inode's record fail as corrupt. */
   public void damage(PartitionId partition, long inode) {
     unreadable = Optional.of(new Keys(partition.volume()).inode(inode));
   }
 
-  /** Whether nobody has met that yet. */
+  /** Whether no read has hit the injected corruption yet. */
   public boolean isDamaged() {
     return unreadable.isPresent();
   }
@@ -56,7 +54,7 @@ public final class MapRecords implements Records {
         });
   }
 
-  /** What an event carries. */
+  /** Applies the changes of an event. */
   public void commit(List<RecordChange> changes) {
     for (RecordChange change : changes) {
       Table table =

@@ -24,8 +24,8 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * POSIX as plainly as it can be said: maps of nodes. Link counts are not kept but counted, parents
- * are not kept but searched for, so that nothing here can go wrong in the way the records can.
+ * A minimal POSIX reference model made of maps. Link counts and parents are computed instead of
+ * stored, so that the model cannot share the records' bookkeeping errors.
  */
 final class ModelFileSystem {
   /** A node; directories alone use {@code entries}. */
@@ -113,7 +113,7 @@ final class ModelFileSystem {
     return fs;
   }
 
-  // ---- what can be seen
+  // ---- observable state
 
   int links(long inode) {
     Node n = node(inode);
@@ -210,7 +210,7 @@ final class ModelFileSystem {
         : Optional.empty();
   }
 
-  // ---- making
+  // ---- creation
 
   Result<CreatedFile> createFile(
       long parent, Name name, int mode, Caller caller, boolean exclusive) {

@@ -9,9 +9,9 @@ import io.troupe.actors.volume.RenameMode;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Logs name files by inode, and people want to know what they are called. */
+/** Tests the search for an inode's name, which operators need because logs show inode numbers. */
 final class NameOfInodeTest {
-  /** More than one answer looks at. */
+  /** More entries than one request scans. */
   private static final int MANY = 6_000;
 
   private final SmallVolume volume = new SmallVolume();

@@ -36,8 +36,8 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 
 /**
- * Any operations, in batches that are committed or lost, against {@link ModelFileSystem}: every
- * answer, and at the end of a batch everything that can be seen and every record that is kept.
+ * Compares random operations, in batches that are committed or lost, with {@link ModelFileSystem}.
+ * Checks every reply, and after each batch the visible state and the stored records.
  */
 class NamespaceModelTest {
   private static final StripingPolicy STRIPING = new StripingPolicy(1 << 17, 1);
@@ -75,7 +75,7 @@ class NamespaceModelTest {
     LOSE
   }
 
-  /** One step: what it does, to which inodes (by their place among those there), and how. */
+  /** One step: its kind, its inodes as indices into the existing ones, and its arguments. */
   record Op(Kind kind, int x, int y, int name, int newName, int bits) {}
 
   @Provide
@@ -166,7 +166,7 @@ class NamespaceModelTest {
       onlyWhatIsNeeded();
     }
 
-    /** An inode that is there, or one that never was or is gone. */
+    /** Picks an existing inode, or sometimes an unused or deleted number. */
     private long inode(int place) {
       List<Long> all = new ArrayList<>(model.nodes.keySet());
       int at = place % (all.size() + 1);
@@ -356,7 +356,6 @@ class NamespaceModelTest {
           .isEqualTo(Result.ok(model.attributes(model.parentOf(inode))));
     }
 
-    /** No record outlives what it belongs to. */
     private void onlyWhatIsNeeded() {
       assertThat(committed.table(Table.INODE)).hasSize(model.nodes.size());
       assertThat(committed.table(Table.DENTRY))

@@ -9,7 +9,7 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.RenameMode;
 import org.junit.jupiter.api.Test;
 
-/** Directories say on how many OSDs files are kept that are made in them. */
+/** Tests a directory's replica count for new files. */
 final class NewFileReplicasTest {
   private final SmallVolume volume = new SmallVolume();
 
@@ -17,7 +17,7 @@ final class NewFileReplicasTest {
     return volume.done(n -> n.makeDirectory(parent, Name.of(name), 0755, Caller.ROOT)).inode();
   }
 
-  /** What a new file in a directory is to have. */
+  /** Creates a file in the directory, and returns the replica count requested for it. */
   private int wantedIn(long directory) {
     String name = "file" + volume.now().seconds();
     volume.done(n -> n.createFile(directory, Name.of(name), 0644, Caller.ROOT, true));

@@ -18,7 +18,10 @@ import net.jqwik.api.constraints.IntRange;
 
 /** Changes over committed records read as if they were committed. */
 class OverlayTest {
-  /** A key of one or two bytes, so that one may be a prefix of another; no value deletes. */
+  /**
+   * A write, or a deletion if the value is empty. Keys have one or two bytes, so that one can be a
+   * prefix of another.
+   */
   record Change(byte[] key, Optional<byte[]> value) {}
 
   @Provide

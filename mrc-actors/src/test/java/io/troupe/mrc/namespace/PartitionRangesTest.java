@@ -34,9 +34,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/**
- * Whatever changes in a partition lies in the ranges of that partition, and in those of no other.
- */
+/** Tests that every key a partition writes is in its own ranges and in no other partition's. */
 class PartitionRangesTest {
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 0xff));
   private static final VolumeId NEXT = new VolumeId(new UUID(7, 0x100));
@@ -138,7 +136,7 @@ class PartitionRangesTest {
         .anyMatch(o -> o.index().equals(index) && o.range().contains(key));
   }
 
-  /** A head, and a directory with the partition's first inode number. */
+  /** Creates a header, and a directory with the partition's first inode number. */
   private static void begin(PartitionId partition, Overlay overlay) {
     if (partition.number() == 0) {
       new NamespaceChange(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS))
@@ -165,7 +163,7 @@ class PartitionRangesTest {
     return ((long) partition.number() << PartitionId.INODE_BITS) + 1;
   }
 
-  /** The inodes that the partition has, of which an operation picks. */
+  /** Picks one of the partition's inodes. */
   private static long pick(PartitionId partition, Overlay overlay, int place) {
     Keys keys = new Keys(partition.volume());
     List<Long> found = new ArrayList<>();
@@ -177,7 +175,7 @@ class PartitionRangesTest {
     return found.isEmpty() ? top(partition) : found.get(place % found.size());
   }
 
-  /** What is being removed takes no other changes; at its end the head goes. */
+  /** Continues a removal, which excludes other changes and ends by deleting the header. */
   private static void remove(PartitionId partition, Overlay overlay, int more) {
     var n = new NamespaceChange(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS));
     if (!n.destroyStep(1 + more)) {

@@ -8,7 +8,7 @@ import io.troupe.actors.fs.Name;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A volume is to be removed if it is empty: nobody may make anything in it behind that look. */
+/** Tests that nothing can be created in a volume once it has been found empty for removal. */
 class RetireTest {
   private static final Name NAME = Name.of("a");
 

@@ -14,7 +14,7 @@ import io.troupe.actors.volume.RenameMode;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Sizes: what is reported, what is cut, and what a volume counts as used. */
+/** Tests size reports, truncates and a volume's used bytes. */
 class SizeTest {
   private static final Name FILE = Name.of("file");
 
@@ -123,7 +123,7 @@ class SizeTest {
     assertThat(attributes().mtime()).isEqualTo(later);
   }
 
-  /** Whose clock is behind that of who wrote before. */
+  /** The writer's clock is behind that of the previous writer. */
   @Test
   void aWriteInPlaceShowsThoughItsTimeIsEarlier() {
     FileTime behind = volume.now();
@@ -139,11 +139,11 @@ class SizeTest {
 
     Attributes after = attributes();
     volume.done(
-        n -> n.reportSize(file, 0, 30, Optional.of(after.mtime()), false)); // its size alone
+        n -> n.reportSize(file, 0, 30, Optional.of(after.mtime()), false)); // changes only the size
     assertThat(attributes()).isEqualTo(after.withSize(30, 0));
   }
 
-  /** Of two clients whose clocks are late, or of one write that a time set by hand covers. */
+  /** This happens with two clients whose clocks lag, or a write superseded by an explicit mtime. */
   @Test
   void aWriteInPlaceShowsThoughItBringsNoTimeOfItsOwn() {
     volume.grow(file, 20);

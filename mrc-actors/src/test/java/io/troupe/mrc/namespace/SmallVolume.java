@@ -57,7 +57,7 @@ final class SmallVolume {
     return value;
   }
 
-  /** The operation fails like this and has changed nothing. */
+  /** Asserts that the operation fails with this error and changes nothing. */
   void refused(Errno errno, Function<NamespaceChange, Result<?>> operation) {
     Overlay overlay = new Overlay(committed);
     NamespaceChange change = changeOf(overlay);
@@ -85,7 +85,7 @@ final class SmallVolume {
     return Result.ok(XLOCS);
   }
 
-  /** How many replicas the directory of the last new file wanted it to have. */
+  /** Returns the replica count requested for the last new file. */
   int wanted() {
     return wanted;
   }

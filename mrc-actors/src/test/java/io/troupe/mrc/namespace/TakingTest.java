@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a holder hands over late: others have gone on meanwhile. */
+/** Tests the replay of a backlog that is flushed after other clients have made changes. */
 final class TakingTest {
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(1, 2)), 0);
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);

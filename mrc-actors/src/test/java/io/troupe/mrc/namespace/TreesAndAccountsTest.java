@@ -24,7 +24,7 @@ import java.util.OptionalInt;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Trees and quotas within one partition. */
+/** Tests subtrees and quotas within one partition. */
 final class TreesAndAccountsTest {
   private static final long ROOT = SmallVolume.ROOT;
   private static final Name A = Name.of("a");

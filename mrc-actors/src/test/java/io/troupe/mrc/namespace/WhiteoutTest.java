@@ -10,7 +10,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.RenameMode;
 import org.junit.jupiter.api.Test;
 
-/** What renameat2(2) leaves behind with RENAME_WHITEOUT. */
+/** Tests renameat2(2) with RENAME_WHITEOUT. */
 class WhiteoutTest {
   private static final Name OLD = Name.of("old");
   private static final Name NEW = Name.of("new");

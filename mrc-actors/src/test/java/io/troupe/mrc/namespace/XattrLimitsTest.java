@@ -60,7 +60,7 @@ class XattrLimitsTest {
     List<Name> names = volume.namespace().xattrs(file).orThrow();
     assertThat(names.stream().mapToInt(n -> n.length() + 1).sum()).isEqualTo(64 * KIB);
 
-    // What is there can be set again, and one that goes makes room.
+    // An existing attribute can be overwritten, and removing one frees a slot.
     volume.done(n -> set(n, file, numbered(7, 255), 2));
     volume.done(n -> n.removeXattr(file, numbered(7, 255)));
     volume.done(n -> set(n, file, Name.of("one.more"), 0));

@@ -92,7 +92,9 @@ class ByFreeSpaceTest {
     assertThat(first).isBetween(7_240, 7_760);
   }
 
-  /** Of 10,000 files, with as much room as an idle one. */
+  /**
+   * Returns how many of 10,000 files a loaded OSD gets, against an idle one with equal free space.
+   */
   private int filesOfOneWith(int loadMibPerSecond) {
     List<Candidate> two = candidates(new Random(2), 2);
     two.set(0, new Candidate(two.get(0).osd(), two.get(1).freeBytes(), loadMibPerSecond));

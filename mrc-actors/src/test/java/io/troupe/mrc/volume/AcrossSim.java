@@ -36,10 +36,9 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Some clients change one tree over several partitions, while messages are lost, doubled and late,
- * and partitions crash and come back. Each change that is carried out leaves its outcome in the
- * same commit: the order of these commits is that in which a {@link SimModel} has to be able to do
- * the same.
+ * Simulates clients that change one directory tree across several partitions, with lost, duplicated
+ * and delayed messages and crashing partitions. Each applied change stores its outcome in the same
+ * commit, and a {@link SimModel} must accept the changes in the order of those commits.
  */
 final class AcrossSim {
   private static final int OPERATIONS = 14;
@@ -47,10 +46,10 @@ final class AcrossSim {
   private static final int ANSWER_LIMIT = 60;
   private static final int FAULTS_END = 3_000;
 
-  /** Until then messages are lost, partitions crash, and their disks are full now and then. */
+  /** The time until which messages are lost, partitions crash and disks fill up. */
   private final int faultsEnd;
 
-  /** What a client asks for waits no longer for a batch, nor then for other partitions. */
+  /** The longest that a request waits for a batch, and then for other partitions. */
   static final int PATIENCE = 5_000;
 
   private static final int END = 200_000;
@@ -63,7 +62,7 @@ final class AcrossSim {
     }
   }
 
-  /** What was carried out, for whom. */
+  /** An applied operation and its client. */
   private record Step(long at, SimOp op, int client) {}
 
   final Random random;
@@ -77,16 +76,16 @@ final class AcrossSim {
   private final Map<OperationId, SimOp> asked = new HashMap<>();
   private final Set<OperationId> carriedOut = new HashSet<>();
 
-  /** What these have made, or given another name. */
+  /** The inode that each applied operation created or linked. */
   private final Map<OperationId, Long> made = new HashMap<>();
 
-  /** Until when clients wait for their changes, where that is not for ever. */
+  /** The deadlines of the operations that have one. */
   private final Map<OperationId, Long> deadlines = new HashMap<>();
 
-  /** What changes that are under way could have been answered without doing anything. */
+  /** The valid replies for pending operations that end without a change. */
   private final Map<OperationId, Unchanged> unchanged = new HashMap<>();
 
-  /** At some moment since it was asked for. */
+  /** The replies without effect that were valid at some moment since the request. */
   private static final class Unchanged {
     private final long since;
     private boolean hadNothingToDo;
@@ -97,27 +96,27 @@ final class AcrossSim {
     }
   }
 
-  /** When a disk was full last. */
+  /** The last time that a disk reported being full. */
   private long lastFull = -1;
 
   private final SimModel model = new SimModel();
   private final List<Step> story = new ArrayList<>();
 
-  /** Inodes that clients have heard of, directories among them more often. */
+  /** The inodes that clients know, weighted towards directories. */
   private final List<Long> known = new ArrayList<>(List.of(FileId.ROOT_INODE));
 
   private long now;
   private long order;
   private int busyClients = CLIENTS;
 
-  /** What each client waits for, with the last reason why it has to. */
+  /** Each client's pending operation, with the reason for its last retry. */
   private final Map<Integer, String> waiting = new TreeMap<>();
 
   AcrossSim(long seed, SimMutant mutant) {
     this(seed, mutant, FAULTS_END);
   }
 
-  /** Where all goes well, but for what a test does. */
+  /** Creates a simulation without random faults. */
   AcrossSim() {
     this(1, SimMutant.NONE, 0);
   }
@@ -138,7 +137,7 @@ final class AcrossSim {
     return now;
   }
 
-  /** Somebody is told that a disk is full. */
+  /** Records that a disk has reported being full. */
   void full() {
     lastFull = now;
   }
@@ -157,9 +156,7 @@ final class AcrossSim {
 
   // ---- messages
 
-  /**
-   * One partition asks another: it is answered once, with EAGAIN where nobody else does in time.
-   */
+  /** Sends a request between partitions. The callback runs once, with EAGAIN on a timeout. */
   <T> void ask(
       int partition,
       Function<ActorRef<Result<T>>, VolumeCommand.Asked> command,
@@ -168,9 +165,9 @@ final class AcrossSim {
   }
 
   /**
-   * Somebody asks a partition.
+   * Sends a request to a partition.
    *
-   * @param copies of the question that may arrive
+   * @param copies how many copies of the request may arrive
    */
   private <T> void ask(
       int partition,
@@ -198,7 +195,7 @@ final class AcrossSim {
     after(ANSWER_LIMIT, () -> once.accept(Result.failed(Errno.EAGAIN)));
   }
 
-  /** Somebody else may be answered. */
+  /** Sends a command without waiting for its reply, which may go to a third party. */
   void tell(int partition, VolumeCommand.Asked command) {
     SimPartition to = partitions.get(partition);
     if (!chance(0.05)) {
@@ -216,7 +213,7 @@ final class AcrossSim {
     return chance(0.05) ? random.nextInt(2_500) : 1 + random.nextInt(5);
   }
 
-  // ---- what is carried out
+  // ---- applied changes
 
   void commit(SimPartition partition, SimOutcomes.Batch batch) {
     batch.outcomes().forEach(this::carriedOut);
@@ -248,7 +245,7 @@ final class AcrossSim {
     unchanged.forEach(this::look);
   }
 
-  /** A change gets its outcome now. */
+  /** Checks that a change is decided before its deadline. */
   void decided(OperationId id) {
     assertThat(now)
         .as("decided in time: %s", asked.get(id))
@@ -261,7 +258,7 @@ final class AcrossSim {
     model.wouldFail(op).ifPresent(u.refusals::add);
   }
 
-  /** Whoever is told that nothing was changed has to be told what was so at one moment. */
+  /** Checks that a reply without effect was true at some moment during the request. */
   private void leftUnchanged(OperationId id, SimOp op, Result<Long> result) {
     Unchanged u = Objects.requireNonNull(unchanged.remove(id));
     if (result instanceof Result.Failed<Long> f) {
@@ -295,7 +292,7 @@ final class AcrossSim {
         () ->
             after(
                 random.nextInt(40),
-                // Of two changes of one place in a batch the records tell the last alone.
+                // If a batch has two changes of one slot, the records show only the last.
                 () -> client(deadlines.containsKey(id) ? place + CLIENTS : place, number + 1)));
   }
 
@@ -325,7 +322,7 @@ final class AcrossSim {
           } else if (result instanceof Result.Ok<Long>(Long inode) && inode != 0) {
             known.add(inode);
           } else if (result instanceof Result.Failed<Long> f) {
-            // Told wrongly, but for what was made and is gone by now.
+            // An applied change may fail only if its inode has been removed since.
             assertThat(f.errno()).as("carried out: " + op).isEqualTo(Errno.ENOENT);
             assertThat(made).as("removed since: " + op).containsKey(id);
             assertThat(model.links(Objects.requireNonNull(made.get(id)))).isZero();
@@ -417,7 +414,7 @@ final class AcrossSim {
     next.action().run();
   }
 
-  /** One client asks for one thing, once. */
+  /** Runs a single request without retries. */
   Result<Long> ask(Task task) {
     SimOp op = new SimOp.Spread(task);
     Attempt attempt = new Attempt(new OperationId(new UUID(1, 1), 0, asked.size() + 1), false);
@@ -437,7 +434,7 @@ final class AcrossSim {
     return partitions.stream().anyMatch(SimPartition::hasTransactions);
   }
 
-  /** All records are those of one tree, which is that of the model. */
+  /** Checks that all records form one tree, which equals the model's. */
   private void checkTree() {
     Map<Long, Long> links = new TreeMap<>();
     for (SimPartition p : partitions) {

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** One tree over several partitions. A run is repeated with {@code -Dseed=NUMBER}. */
+/** Tests cross-partition transactions in simulation. {@code -Dseed=NUMBER} replays a run. */
 class AcrossSimTest {
-  /** About 15 seconds of a processor; {@code -Dseeds=} has more. */
+  /** About 15 seconds of CPU time; {@code -Dseeds=} runs more. */
   private static final int SEEDS = 4_000;
 
-  /** Some rules are missed in one of a thousand. */
+  /** Some disabled rules are detected by only one seed in a thousand. */
   private static final int SEEDS_OF_A_MUTANT = 10_000;
 
   @Test
@@ -32,7 +32,7 @@ class AcrossSimTest {
     Seeds.each(SEEDS, seed -> new AcrossSim(seed, SimMutant.NONE).run());
   }
 
-  /** A name for a directory in the root. */
+  /** Returns a name whose directory, if created in the root, is placed in this partition. */
   private static Name placedIn(int partition, AcrossSim sim) {
     return Stream.of("a", "b", "c", "d", "e", "f", "g", "h")
         .map(Name::of)

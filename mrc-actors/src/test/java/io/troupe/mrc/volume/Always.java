@@ -3,9 +3,9 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.id.Epoch;
 import io.troupe.actors.lease.LeaseReply;
 
-/** Nobody else ever serves. */
+/** A leadership that is never lost. */
 final class Always implements Tenure {
-  /** Whether somebody else is said to be about to, after all. */
+  /** Whether to pretend that another member is about to take over. */
   boolean handsOver;
 
   @Override

@@ -16,7 +16,7 @@ import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Asks a Volume and waits for its one answer. */
+/** Sends a request to a Volume and waits for the reply. */
 record Asking(TestNode node, ActorRef<VolumeCommand> volume) {
   static final long ROOT = FileId.ROOT_INODE;
 

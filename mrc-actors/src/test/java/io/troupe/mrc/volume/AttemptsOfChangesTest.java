@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A client asks for a change more than once, since an answer may have been lost. */
+/** Tests that a change takes effect once when a client retries after a lost reply. */
 final class AttemptsOfChangesTest {
   private static final Instant NOW = ServedVolume.NOW;
   private static final UUID CLIENT = new UUID(9, 9);
@@ -74,7 +74,7 @@ final class AttemptsOfChangesTest {
         new Attempt(new OperationId(CLIENT, place, number), false), change);
   }
 
-  /** The client has asked before. */
+  /** Marks the request as a retry. */
   private static <T> Function<ActorRef<Result<T>>, VolumeCommand> again(
       Function<ActorRef<Result<T>>, VolumeCommand> first) {
     return r -> {
@@ -166,7 +166,7 @@ final class AttemptsOfChangesTest {
     volume.file("a");
     long b = volume.file("b");
     volume.done(unlink(0, 1, "a"));
-    long again = volume.file("a"); // somebody else's
+    long again = volume.file("a"); // another client's file
 
     volume.done(unlink(0, 1, "a"));
 
@@ -235,7 +235,7 @@ final class AttemptsOfChangesTest {
     volume.around().file.expectNoMessage(Duration.ZERO);
   }
 
-  /** Who restarts has forgotten all opens, and counts this one. */
+  /** A restarted Volume has lost all open counts, so it counts this open. */
   @Test
   void theOpenOfACreateCountsAfterARestart() {
     TestProbe<SessionEvent> opener = node.probe();
@@ -248,7 +248,7 @@ final class AttemptsOfChangesTest {
     volume.<Attributes>done(r -> new VolumeCommand.GetAttributes(inode, r));
   }
 
-  /** The client was told, and may have done other things since. */
+  /** The client has seen the failure, and may have acted on it. */
   @Test
   void anAttemptThatComesLateDoesNotDoWhatALaterOneFailedAt() {
     volume.refused(Errno.ENOENT, again(unlink(0, 1, "f")));
@@ -261,7 +261,7 @@ final class AttemptsOfChangesTest {
     assertThat(volume.lookup("f").orThrow().inode()).isEqualTo(file);
   }
 
-  /** To open what is there is no change; to make it anew, when it was removed since, would be. */
+  /** Opening an existing file changes nothing, but recreating it after its removal would. */
   @Test
   void anAttemptThatComesLateDoesNotDoWhatALaterOneFoundDone() {
     volume.file("f");
@@ -280,7 +280,7 @@ final class AttemptsOfChangesTest {
     failed(Errno.ENOENT, volume.lookup("f"));
   }
 
-  /** Else each name that is not there would cost a commit. */
+  /** Otherwise every missing name would cost a commit. */
   @Test
   void whatFailsAtTheOnlyAttemptIsNotRemembered() {
     volume.refused(Errno.ENOENT, unlink(0, 1, "f"));
@@ -355,7 +355,7 @@ final class AttemptsOfChangesTest {
     volume.restart(NOW.plus(Duration.ofDays(1)));
     volume.done(unlink(0, 1, "f"));
     volume.restart(NOW.plus(Duration.ofDays(3)));
-    volume.<Attributes>done(makeDirectory(5, 1, "d")); // behind the forgetting
+    volume.<Attributes>done(makeDirectory(5, 1, "d")); // runs after the sweep
 
     volume.refused(Errno.ENOENT, unlink(0, 1, "f"));
   }

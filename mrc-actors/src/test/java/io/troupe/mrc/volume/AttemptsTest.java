@@ -29,7 +29,7 @@ final class AttemptsTest {
     assertThat(attempts.join(attempt(true), Instant.EPOCH)).isTrue();
   }
 
-  /** Its client has heard of another durability in between. */
+  /** The client has learned of a new durability setting between the attempts. */
   @Test
   void aChangeWaitsForTheDiskWhereAnAttemptThatJoinsItDoes() {
     QueuedChange<Done> first = attempt(false);
@@ -41,8 +41,8 @@ final class AttemptsTest {
   }
 
   /**
-   * What it changes is decided: if nothing, that is not remembered where it was the first attempt,
-   * and a third one that is still on its way would do what the second was told has failed.
+   * The first attempt's result is already fixed, and is not stored if it changes nothing. A third
+   * attempt in transit could then apply a change that the second reported as failed.
    */
   @Test
   void anAttemptDoesNotJoinOneThatIsInABatch() {

@@ -31,7 +31,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Batches whose persist fails although it is carried out, or is not. */
+/** Tests batching, including persists that fail with or without having been written. */
 final class BatchesTest {
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(1, 1)), 0);
 
@@ -153,7 +153,7 @@ final class BatchesTest {
     records.commit(commits.remove());
     batches.committed();
     long damaged = answers.getFirst().orThrow().inode();
-    make("b"); // under way, so that the others come together
+    make("b"); // in flight, so that the following changes share a batch
     records.damage(PARTITION, damaged);
     List<Result<?>> removed = new ArrayList<>();
     make("c");
@@ -174,7 +174,7 @@ final class BatchesTest {
   @Test
   void anAnswerThatMeetsOneKeepsNobodyElseWaiting() {
     Namespace namespace = new Namespace(PARTITION, records);
-    make("a"); // under way, so that the others come together
+    make("a"); // in flight, so that the following changes share a batch
     batches.change(
         n -> n.makeDirectory(FileId.ROOT_INODE, Name.of("b"), 0755, Caller.ROOT),
         made -> {

@@ -34,7 +34,7 @@ import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which node is asked for a copy of another partition. */
+/** Tests which replica of another partition a relaxed read uses. */
 final class CopiesTest {
   private static final VolumeId VOLUME = new VolumeId(new UUID(8, 1));
   private static final Duration AGE = Duration.ofSeconds(5);

@@ -79,7 +79,8 @@ final class EarlyTest {
       TestProbe<Result<Attributes>> late = node.probe();
       volume.tell(makeDirectory("late", late.ref()));
       around.lease.expectMessageClass(LeaseCommand.Acquire.class, TestNode.LIMIT);
-      node.pass(SETTINGS.leaseDuration().dividedBy(3)); // it asks again, behind the request
+      // the second lease request follows the mkdir
+      node.pass(SETTINGS.leaseDuration().dividedBy(3));
       LeaseCommand.Acquire asked =
           around.lease.expectMessageClass(LeaseCommand.Acquire.class, TestNode.LIMIT);
 

@@ -26,7 +26,7 @@ final class FreshnessTest {
     assertThat(freshness.isWithin(500, 1_501)).isFalse();
   }
 
-  /** Else one that is always a little behind would never be known to be new. */
+  /** Otherwise a replica that always lags slightly would never count as fresh. */
   @Test
   void aLaterAnswerDoesNotMoveTheGoal() {
     freshness.heard(1_000, 7);

@@ -50,19 +50,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node answers for a partition whose master is another one, or nobody. */
+/** Tests relaxed reads on a member while another node is the master, or none is. */
 final class MemberReadsTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final Duration ANY = VolumeCommand.Relaxed.ANY_AGE;
 
-  /** A name in the root that leads to another partition. */
+  /** An entry in the root whose inode is in another partition. */
   private static final Name THERE = Name.of("there");
 
   private static final Attributes ELSEWHERE =
       new Attributes(
           (1L << 48) + 1, 040755, 0, 2, 0, 0, 0, 0, FileTime.EPOCH, FileTime.EPOCH, FileTime.EPOCH);
 
-  /** The other partition, of which only what is older than a second can be had. */
+  /** A remote partition whose replica is one second stale. */
   private record Others(Duration maxAge) implements Names.Others {
     private Result<Attributes> answer() {
       return maxAge.compareTo(SECOND) < 0
@@ -88,7 +88,7 @@ final class MemberReadsTest {
   private static TestNode node;
   private static int volumes;
 
-  /** Up to which entry the records here are; below zero: they are no state. */
+  /** The local log position; negative if the records are not a valid state. */
   private volatile long position;
 
   private volatile boolean damaged;
@@ -178,7 +178,7 @@ final class MemberReadsTest {
         questions.poll(TestNode.LIMIT.toSeconds(), TimeUnit.SECONDS), "the master is not asked");
   }
 
-  /** One that is asked after a pause. */
+  /** Returns the poll that follows the retry delay. */
   private CompletableFuture<Result<Long>> laterQuestion() {
     return node.<Done>probe()
         .awaitAssert(
@@ -189,7 +189,7 @@ final class MemberReadsTest {
             });
   }
 
-  /** What the master says comes as a message of the entity to itself: a read may overtake it. */
+  /** Retries the read, which may overtake the master's reply in the entity's mailbox. */
   private void soonAnswered(Duration maxAge) {
     node.<Done>probe()
         .awaitAssert(
@@ -245,7 +245,7 @@ final class MemberReadsTest {
     answered(SECOND.plusMillis(1));
   }
 
-  /** The question under way may have been sent before what its reader has to see. */
+  /** The poll in flight may predate a change that the reader must see. */
   @Test
   void whoComesWhileTheMasterIsAskedHasItAskedAgain() throws InterruptedException {
     refused(SECOND);
@@ -259,7 +259,7 @@ final class MemberReadsTest {
     soonAnswered(Duration.ofMillis(1));
   }
 
-  /** Its reader may be a client that does not come again until the master is gone. */
+  /** The client's next read may come only after the master has failed. */
   @Test
   void aMasterThatDoesNotAnswerIsAskedAgain() throws InterruptedException {
     refused(SECOND);

@@ -72,7 +72,7 @@ final class NeighboursTest {
 
   private static final Clock CLOCK = Clock.fixed(NOW, ZoneOffset.UTC);
 
-  /** Whether those who keep the second partition take what needs some. */
+  /** Whether the second partition's group accepts changes that need space. */
   private static volatile boolean room = true;
 
   @TempDir static Path dir;

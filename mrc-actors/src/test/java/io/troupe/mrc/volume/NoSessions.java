@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** A partition whose clients are all of a release without durable sessions. */
+/** The session state of a partition whose clients all predate durable sessions. */
 final class NoSessions implements LockSessions {
   @Override
   public long epoch(ActorRef<SessionEvent> actor) {

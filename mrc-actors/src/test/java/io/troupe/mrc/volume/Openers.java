@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 
-/** What clients do with the files of a Volume. */
+/** Sends clients' open, close and lock requests to a Volume under test. */
 final class Openers {
   private final ServedVolume volume;
 
@@ -66,7 +66,7 @@ final class Openers {
     assertThat(volume.attributes(inode).orThrow().nlink()).isZero();
   }
 
-  /** The last close of a file without a name. */
+  /** Asserts that this close of an orphan deletes it. */
   void goesWithTheCloseOf(long inode, TestProbe<SessionEvent> session) {
     isThereWithoutAName(inode);
     close(inode, session);
@@ -83,7 +83,7 @@ final class Openers {
     volume.<Done>done(r -> new VolumeCommand.Reopen(now, round, session.ref(), List.of(files), r));
   }
 
-  /** All that a client has and wants of a file's locks. */
+  /** Reports all locks that a client holds and wants on a file. */
   LocksTold tellLocks(
       long number,
       long inode,

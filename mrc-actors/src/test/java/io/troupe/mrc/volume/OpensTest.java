@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who has which file open, and what becomes of one that has lost its last name. */
+/** Tests open counts and the deletion of unlinked files. */
 final class OpensTest {
   private static final int MAX_OPENS = 3;
   private static final long HOLDER = 7;
@@ -86,7 +86,7 @@ final class OpensTest {
 
     clients.close(a, other);
     clients.close(a, session);
-    // Somebody who has forgotten all asks for its end.
+    // A release request from a caller that does not know of the open.
     volume.<Done>refused(Errno.EAGAIN, r -> new VolumeCommand.ReleaseOrphan(a, r));
     clients.goesWithTheCloseOf(a, session);
     volume.around().file.expectNoMessage(Duration.ZERO);
@@ -364,7 +364,7 @@ final class OpensTest {
     volume.around().file.expectNoMessage(Duration.ZERO);
   }
 
-  /** Everything waits for the lease and comes into one batch. */
+  /** All requests wait for the lease, and then form one batch. */
   @Test
   void aFileThatIsOpenedAndUnlinkedInOneBatchStays() {
     volume.close();
@@ -394,7 +394,7 @@ final class OpensTest {
   }
 
   /**
-   * The open comes while the unlink is being persisted: it must not succeed on a file that goes.
+   * The open arrives while the unlink is being persisted, and must not succeed on a deleted file.
    */
   @Test
   void whoOpensAFileThatGoesWaitsForItsEnd() {
@@ -421,7 +421,7 @@ final class OpensTest {
     volume.tell(
         new VolumeCommand.OpenFile(a, session.ref(), node.<Result<FileDescription>>probe().ref()));
     volume.around().fileGets(FileCommand.Open.class);
-    volume.restart(); // which the entity outlives, somewhere else
+    volume.restart(); // the File entity survives this
     volume.passGrace();
 
     clients.unlink("a");
@@ -453,7 +453,7 @@ final class OpensTest {
     volume.restart();
     volume.deleteAsked().replyTo().tell(DONE);
 
-    // The record is gone: nothing keeps the volume, and a third start asks for nothing.
+    // The garbage record is gone: the volume can be removed, and a third start sends no delete.
     volume.destroyed();
     volume.restart();
     volume.around().replicas.expectNoMessage(Duration.ofMillis(20));

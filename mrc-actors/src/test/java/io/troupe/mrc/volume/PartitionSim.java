@@ -47,11 +47,11 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Clients of a partition that three nodes keep, in one thread and virtual time: the real lease
- * core, the real replicated log and the real namespace. Nodes lose power and come back, clocks are
- * off by up to their bound and change, nodes are cut off, messages are lost, late, overtake each
- * other, and between nodes they are doubled. When the trouble is over the clients' history has to
- * be linearizable, and the records of all nodes the same.
+ * Simulates the clients of a partition with three replicas, on one thread in virtual time, with the
+ * real lease core, replicated log and namespace. It injects power failures, changing clock skew up
+ * to the bound, network partitions, and lost, delayed and reordered messages, which between nodes
+ * may also be duplicated. After the faults end, the history must be linearizable and all nodes'
+ * records equal.
  */
 final class PartitionSim {
   static final Timing TIMING = new Timing(800_000, 95_000, 20_000, 3);
@@ -59,10 +59,10 @@ final class PartitionSim {
   static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(1, 2)), 0);
   static final CellId CELL = CellId.ofPartition(PARTITION);
 
-  /** One whose name comes and goes while clients have it open. */
+  /** A file that is created and unlinked while clients have it open. */
   static final Name FILE = Name.of("file");
 
-  /** One that is always there. */
+  /** A file that always exists. */
   static final long LASTING = FileId.ROOT_INODE + 1;
 
   static final XLocSet XLOCS =
@@ -76,21 +76,21 @@ final class PartitionSim {
   private static final List<String> NAMES = List.of("a", "b");
   private static final String KEY = "x";
 
-  /** Enough by far: searches of these histories take some hundred steps. */
+  /** Ample: checking these histories takes a few hundred steps. */
   private static final long MAX_STEPS = 1_000_000;
 
   private static final int MAX_GIVEN_UP = 8;
 
-  /** Trouble ends then at the latest, in microseconds from the start. */
+  /** The latest end of the faults, in microseconds from the start. */
   private static final long CALM_AT = 8_000_000;
 
-  /** All is answered by then, and all nodes are equal, or somebody waits in vain. */
+  /** The liveness deadline, by which all requests are answered and all nodes are equal. */
   private static final long END_AT = CALM_AT + 20_000_000;
 
-  /** Some ten times what happens: nodes must not answer each other without end. */
+  /** About ten times the usual number of events, to detect endless message exchanges. */
   private static final long MAX_NUMBERS = 200_000;
 
-  /** It went wrong, but nobody was told anything that is not true. */
+  /** The run failed without showing a safety violation. */
   static final class Inconclusive extends AssertionError {
     private static final long serialVersionUID = 1L;
 
@@ -118,7 +118,7 @@ final class PartitionSim {
   private final List<Call<SimOperation, String>> history = new ArrayList<>();
   private final Map<LogEntry.Content, List<RecordChange>> batches = new HashMap<>();
 
-  /** The one true log, as far as anybody called it committed. */
+  /** The reference log: all entries that any member has reported as committed. */
   private final List<LogEntry> log = new ArrayList<>();
 
   private final Overlay emptyVolume = new Overlay(new MapRecords());
@@ -132,7 +132,7 @@ final class PartitionSim {
   private int tags;
   private boolean calm;
 
-  // The weather of this seed.
+  // The fault parameters of this seed.
   private final int lossPercent;
   private final int latePerMille;
   private final long delay;
@@ -163,7 +163,7 @@ final class PartitionSim {
         new Membership(machines.stream().map(m -> m.member).collect(Collectors.toSet()));
     machines.forEach(this::boot);
     for (SimMachine home : machines) {
-      // Who changes something on a node that is cut off waits; who only reads is answered, or not.
+      // On an isolated node a writer blocks, while a separate reader keeps trying.
       clients.add(new SimClient(this, home, "reader " + home.index, true, 10 + random.nextInt(20)));
       clients.add(new SimClient(this, home, "writer " + home.index, false, 3 + random.nextInt(12)));
     }
@@ -184,7 +184,7 @@ final class PartitionSim {
       }
     }
     calm();
-    // The change tells nodes that were started anew how far the log is committed.
+    // The change tells restarted nodes the commit index.
     List<SimOperation> end =
         List.of(
             new SimOperation.Make("end", ++tags),
@@ -219,13 +219,13 @@ final class PartitionSim {
     return true;
   }
 
-  /** What has no name and is not open any more does not stay. */
+  /** Whether orphans remain. They must be deleted once they are closed. */
   private boolean hasOrphans() {
     SimNode node = machines.getFirst().node;
     return node == null || !node.log().records.table(Table.ORPHAN).isEmpty();
   }
 
-  /** The content of a file may be deleted. */
+  /** Checks that no client still needs a file whose data is about to be deleted. */
   void discarded(long inode, SimVolume by) {
     for (SimClient client : clients) {
       if (client.opens().misses(inode, by)) {
@@ -234,12 +234,12 @@ final class PartitionSim {
     }
   }
 
-  /** Then somebody still uses the partition now and then. */
+  /** Whether the workload has ended. Clients still poll the partition afterwards. */
   boolean isOver() {
     return over;
   }
 
-  /** Who answers is that Volume. */
+  /** Runs an action whose replies are attributed to this Volume. */
   void acts(SimVolume volume, Runnable action) {
     Optional<SimVolume> before = acting;
     acting = Optional.of(volume);
@@ -256,7 +256,7 @@ final class PartitionSim {
     return answered;
   }
 
-  /** What has happened in it. */
+  /** Returns the number of events processed. */
   long steps() {
     return steps;
   }
@@ -316,7 +316,7 @@ final class PartitionSim {
         .collect(Collectors.joining());
   }
 
-  // ---- time and chance
+  // ---- time and randomness
 
   SplittableRandom random() {
     return random;
@@ -335,7 +335,7 @@ final class PartitionSim {
     return now * 1_000;
   }
 
-  /** Larger each time. */
+  /** Returns a strictly increasing logical timestamp. */
   long stamp() {
     return ++numbers;
   }
@@ -398,7 +398,7 @@ final class PartitionSim {
     }
   }
 
-  /** Between nodes a message may come twice. */
+  /** Sends a message between nodes, which may be duplicated. */
   void transmit(SimMachine from, SimMachine to, Consumer<SimNode> message) {
     Runnable delivery =
         () -> {
@@ -412,7 +412,7 @@ final class PartitionSim {
     }
   }
 
-  /** Between a client and a node it comes once or not at all: only the client says things again. */
+  /** Delivers a message at most once, as between a client and a node: only the client retries. */
   void deliver(SimMachine from, SimMachine to, Runnable message) {
     if (!calm && (cut[from.index][to.index] || random.nextInt(100) < lossPercent)) {
       return;
@@ -433,7 +433,7 @@ final class PartitionSim {
         });
   }
 
-  // ---- trouble
+  // ---- faults
 
   private void trouble() {
     if (calm) {
@@ -479,8 +479,8 @@ final class PartitionSim {
   }
 
   /**
-   * What a lease has to withstand: its holder is alone, with a clock that is behind, and hears of
-   * the end late, while those who voted for it forget that.
+   * Creates the worst case for a lease: the holder is isolated, has a slow clock and notices the
+   * expiry late, while the voters lose their state.
    */
   private void strainLease(SimMachine holder) {
     isolate(holder);
@@ -515,13 +515,13 @@ final class PartitionSim {
     machines.forEach(m -> m.leasesStandStillUntil = 0);
   }
 
-  // ---- what is committed
+  // ---- committed state
 
   Overlay emptyVolume() {
     return emptyVolume;
   }
 
-  /** An entry for what a batch changes. */
+  /** Returns a log entry that stands for a batch's changes. */
   LogEntry.Batch batch(List<RecordChange> changes) {
     LogEntry.Batch batch = new LogEntry.Batch(new byte[1]);
     batches.put(batch, changes);
@@ -535,7 +535,7 @@ final class PartitionSim {
     }
   }
 
-  /** A member calls its log committed up to the last of these. */
+  /** Checks entries that a member reports as committed against the reference log. */
   void committed(Collection<LogEntry> entries) {
     for (LogEntry entry : entries) {
       int i = (int) entry.index() - 1;
@@ -555,7 +555,7 @@ final class PartitionSim {
   }
 
   /**
-   * Each that is given up may have happened at any time since: of many no search finds an order.
+   * Limits abandoned calls: each may take effect at any time, and many make the search intractable.
    */
   long patience() {
     long givenUp = history.size() - answered();

@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What clients of a replicated partition see, with many seeds of {@link PartitionSim}. */
+/** Checks the linearizability of a replicated partition with many seeds of {@link PartitionSim}. */
 final class PartitionSimTest {
-  /** About 15 seconds of a processor; {@code -Dseeds=} has more. */
+  /** About 15 seconds of CPU time; {@code -Dseeds=} runs more. */
   private static final long SEEDS = 3_500;
 
-  /** Each rule is missed in one of some hundred seeds at least. */
+  /** The number of seeds tried for each disabled rule, starting at its known failing seed. */
   private static final long SEEDS_OF_A_MUTANT = 5_000;
 
   @Test
@@ -49,7 +49,7 @@ final class PartitionSimTest {
                   try {
                     new PartitionSim(seed, others).run();
                   } catch (PartitionSim.Inconclusive e) {
-                    // Nobody was told anything that is not true.
+                    // This is not a safety violation.
                   }
                 }))
         .as("without the rule: " + rule)

@@ -40,9 +40,9 @@ import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Writers of one user fill and empty a quota in several real {@link ServedPartition}s, while
- * messages are lost, doubled and late, and partitions lose power with what was not synced. At no
- * commit do they have more than the limit, and in the end they get all of it.
+ * Simulates one user's writers, which fill and free a quota across several real {@link
+ * ServedPartition}s. Messages are lost, duplicated and delayed, and power failures lose unsynced
+ * commits. Usage must never exceed the limit, and in the end the whole quota must be usable.
  */
 final class QuotaSim {
   private static final Caller USER = new Caller(7, 7);
@@ -52,12 +52,12 @@ final class QuotaSim {
   private static final int FAULTS_MILLIS = 4_000;
   private static final int FORGOTTEN_MILLIS = 11 * 60_000;
 
-  /** What is left out on purpose. */
+  /** A deliberate bug that the simulation must detect. */
   enum Flaw {
     NONE,
-    /** What a partition has given away may be lost with the power. */
+    /** A power failure may lose the record of a quota transfer. */
     SYNCS_NOTHING,
-    /** The first partition is not told what the others have. */
+    /** The first partition cannot collect the others' quota. */
     COLLECTS_NOTHING,
     /** A mount defers changes although it was refused an allowance. */
     DEFERS_WITHOUT_ALLOWANCE
@@ -126,7 +126,7 @@ final class QuotaSim {
     assertThat(used()).as("all that there is").isEqualTo(LIMIT);
   }
 
-  /** All bytes that are left come by a chown, of which the other partitions have to hear. */
+  /** Consumes all remaining bytes through a chown, which the other partitions must learn of. */
   private void giveAway(long directory, List<Long> files) {
     long gift =
         cluster
@@ -185,7 +185,7 @@ final class QuotaSim {
     return new VolumeCommand.MakeNode(directory, name, FileType.FIFO.bits(), 0, USER, replyTo);
   }
 
-  /** By the inodes themselves; what the partitions have counted has to be the same. */
+  /** Sums the usage from the inodes, and checks it against the partitions' balances. */
   private Amount used() {
     Amount all = Amount.NONE;
     for (SimPartitions.Node node : cluster.nodes) {
@@ -319,7 +319,7 @@ final class QuotaSim {
           });
     }
 
-    /** What a partition has vouched for may be lost with its power, and the writes with it. */
+    /** Writes under a voucher. A power failure may lose the voucher, and the writes with it. */
     private void write() {
       long end =
           cluster.node(file).namespace().attributes(file).orThrow().sizeBytes()

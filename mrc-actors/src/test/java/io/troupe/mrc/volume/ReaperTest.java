@@ -43,7 +43,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The reaper over records in memory, between a Volume and OSDs that answer what the test says. */
+/** Tests the reaper over in-memory records, against a scripted Volume and scripted OSDs. */
 final class ReaperTest {
   private static final Duration TICK = Duration.ofSeconds(10);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -80,7 +80,7 @@ final class ReaperTest {
     change(n -> n.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0)));
   }
 
-  /** The Volume's probe, but that the reaper is told at once that its garbage is durable. */
+  /** Wraps the Volume's probe so that sync requests are confirmed immediately. */
   private ActorRef<VolumeCommand> withEverythingOnItsDisk() {
     ActorRef<VolumeCommand> probe = around.volume.ref();
     return node.kit()
@@ -121,7 +121,7 @@ final class ReaperTest {
     records.commit(overlay);
   }
 
-  /** A file that lost its name; it may be open. */
+  /** Creates an unlinked file that may be open. */
   private long orphan(OsdId... osds) {
     long[] inode = new long[1];
     change(
@@ -158,7 +158,7 @@ final class ReaperTest {
     asked(FIRST, inode);
   }
 
-  /** The next replica asked to delete is that one. */
+  /** Expects the next OSD request to delete this file on this OSD. */
   private ReplicaCommand.Delete asked(OsdId osd, long inode) {
     ShardingEnvelope<ReplicaCommand> e = around.replicaGets();
     assertThat(e.entityId())
@@ -172,7 +172,7 @@ final class ReaperTest {
     change(n -> n.removeGarbage(inode));
   }
 
-  /** Lets the reaper handle all that it was sent, and shows that it asked for nothing. */
+  /** Asserts that the reaper sends no OSD request after it has handled its messages. */
   private void askedNothing() {
     around.replicas.expectNoMessage(Duration.ofMillis(50));
   }
@@ -231,7 +231,7 @@ final class ReaperTest {
     settles();
     askedNothing();
 
-    // What comes while the disk is waited for waits for the next time.
+    // Garbage that arrives during a sync waits for the next one.
     long second = garbage(FIRST);
     reaper.tell(new Reaper.Discarded(new Namespace(PARTITION, records).garbage(first, 10)));
     node.pass(Reaper.COLLECTING);
@@ -240,7 +240,7 @@ final class ReaperTest {
     asked(FIRST, first).replyTo().tell(DONE);
     askedNothing();
 
-    // Nobody knows whether it is there: that is found out later.
+    // The sync fails, so a later scan has to find the record.
     settles();
     reaper.tell(new Reaper.Synced(false));
     reaped(first);
@@ -369,7 +369,7 @@ final class ReaperTest {
     long there = garbage(FIRST);
     begin();
 
-    // It is looked for when all before it have been looked at, which may take more than a moment.
+    // The scan reaches this file only after all earlier ones, which may take a while.
     ShardingEnvelope<ReplicaCommand> asked =
         around.replicas.awaitAssert(
             TestNode.LIMIT,
@@ -380,7 +380,7 @@ final class ReaperTest {
     assertThat(asked.entityId())
         .isEqualTo(EntityIds.replica(FIRST, FIRST.node(), new FileId(PARTITION.volume(), there)));
     ((ReplicaCommand.Delete) asked.message()).replyTo().tell(DONE);
-    // On a busy machine so much time has passed above that it is asked for once more.
+    // On a busy machine the request has timed out above, and is repeated.
     boolean[] again = {false};
     VolumeCommand reaped =
         around.volume.awaitAssert(
@@ -398,7 +398,7 @@ final class ReaperTest {
     assertThat(reaped).isEqualTo(new VolumeEntity.Reaped(there));
     change(n -> n.removeGarbage(there));
 
-    // Those of the absent one are not forgotten.
+    // The offline OSD's files are not forgotten.
     node.online(FIRST, SECOND);
     node.pass(TICK);
     assertThat(around.replicaGets().entityId()).startsWith(SECOND.toString());
@@ -451,7 +451,7 @@ final class ReaperTest {
     around.volume.receiveSeveralMessages(1_000, TestNode.LIMIT);
   }
 
-  /** So many files that the first OSD is worth being asked for all at once. */
+  /** Creates enough garbage on the first OSD for a bulk delete. */
   private List<Long> much() {
     kill();
     reaper =

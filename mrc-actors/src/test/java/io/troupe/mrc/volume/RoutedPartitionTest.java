@@ -36,7 +36,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a partition's entities persist is what its ranges name. */
+/** Tests that everything a partition's entities persist is within its key ranges. */
 final class RoutedPartitionTest {
   private static final PartitionId FIRST = new PartitionId(new VolumeId(new UUID(4, 4)), 1);
   private static final PartitionId OTHER = new PartitionId(FIRST.volume(), 10);
@@ -57,7 +57,7 @@ final class RoutedPartitionTest {
     }
   }
 
-  /** Whether all that a batch names belongs to a partition. */
+  /** Checks whether all keys of a batch belong to a partition. */
   private static final class Owner implements WriteBatch.Visitor {
     private final GroupRanges ranges;
     private boolean all = true;
@@ -126,7 +126,7 @@ final class RoutedPartitionTest {
     probe.expectMessage(TestNode.LIMIT, new Committer.Committed());
   }
 
-  /** A file without a name remembers who has it open. */
+  /** Makes the entity of an unlinked file persist its open counts. */
   private static void hold(TestNode node, PartitionId partition) {
     long inode = ((long) partition.number() << PartitionId.INODE_BITS) + 77;
     TestProbe<SessionEvent> session = node.probe();

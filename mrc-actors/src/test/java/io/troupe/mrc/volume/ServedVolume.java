@@ -36,8 +36,8 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A Volume entity over the journal of a test's node. All other entities are probes; its lease comes
- * when the test says so, and its clock stands still.
+ * A Volume entity over a test node's journal. All other entities are probes, the test grants the
+ * lease, and the clock is fixed.
  */
 final class ServedVolume implements AutoCloseable {
   static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
@@ -61,12 +61,12 @@ final class ServedVolume implements AutoCloseable {
     this.entity = spawn(NOW);
   }
 
-  /** One that has no lease yet, and nothing in it. */
+  /** Creates an uninitialized Volume without a lease. */
   static ServedVolume waiting(TestNode node, VolumeSettings settings) {
     return new ServedVolume(node, settings);
   }
 
-  /** One with its root directory. */
+  /** Creates a serving Volume with its root directory. */
   static ServedVolume serving(TestNode node, VolumeSettings settings) {
     ServedVolume volume = new ServedVolume(node, settings);
     volume.grant();
@@ -115,7 +115,7 @@ final class ServedVolume implements AutoCloseable {
     return entity;
   }
 
-  // ---- its life
+  // ---- lifecycle
 
   void grant() {
     grant(NOW.plus(LEASE));
@@ -133,7 +133,7 @@ final class ServedVolume implements AutoCloseable {
     this.<Done>done(r -> new VolumeCommand.Initialize(POLICY, r));
   }
 
-  /** As after a crash: everything that was in memory is gone. */
+  /** Restarts the entity as after a crash, without its in-memory state. */
   void restart() {
     restart(NOW);
   }
@@ -154,9 +154,9 @@ final class ServedVolume implements AutoCloseable {
     entity = spawn(now);
   }
 
-  /** Clients had time to tell what they have open. */
+  /** Advances the time past the grace period for reporting open files. */
   void passGrace() {
-    this.<Incarnation>done(VolumeCommand.GetIncarnation::new); // it has begun
+    this.<Incarnation>done(VolumeCommand.GetIncarnation::new); // waits until it has started
     node.pass(settings.reopenGrace());
   }
 
@@ -165,7 +165,7 @@ final class ServedVolume implements AutoCloseable {
     node.kill(entity);
   }
 
-  // ---- what it is asked, see Asking
+  // ---- requests
 
   private Asking asking() {
     return new Asking(node, entity);
@@ -199,7 +199,7 @@ final class ServedVolume implements AutoCloseable {
     return ask(r -> new VolumeCommand.GetAttributes(inode, r));
   }
 
-  // ---- what it has done
+  // ---- observed effects
 
   /** How many batches all Volumes of the node have written. */
   int events() {
@@ -212,7 +212,7 @@ final class ServedVolume implements AutoCloseable {
     return n;
   }
 
-  /** The next delete of a file's objects, which the OSD has to answer. */
+  /** Returns the next request to delete a file's objects, for the test to answer. */
   ReplicaCommand.Delete deleteAsked() {
     return around.replicas.awaitAssert(
         TestNode.LIMIT,
@@ -223,7 +223,7 @@ final class ServedVolume implements AutoCloseable {
         });
   }
 
-  /** As the DIR does: asks until it is done. */
+  /** Repeats the removal until it succeeds, as the DIR does. */
   void destroyed() {
     node.<Done>probe()
         .awaitAssert(

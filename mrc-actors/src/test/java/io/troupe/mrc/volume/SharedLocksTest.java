@@ -24,7 +24,7 @@ import java.util.stream.LongStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.Test;
 
-/** What clients tell a Volume of the locks of files, and what they are answered. */
+/** Tests clients' lock reports to a Volume, and its replies. */
 final class SharedLocksTest {
   private static final long A = 1;
   private static final long B = 2;
@@ -116,7 +116,7 @@ final class SharedLocksTest {
     assertThat(other.tells(A, List.of(), WISH).deadlocked()).containsExactly(1L);
   }
 
-  /** Two think that they have a lock, since one was given up and has come back. */
+  /** Two clients believe that they hold the lock, because one was evicted and has returned. */
   @Test
   void aLockIsFreeWhenAllHaveGivenItBackWhoThoughtThatTheyHadIt() {
     Client owner = new Client(A);
@@ -134,7 +134,7 @@ final class SharedLocksTest {
     assertThat(waits.tells(A, List.of(), WISH).granted()).containsExactly(1L);
   }
 
-  /** What it told before it closed the file came when it had opened it again. */
+  /** A report from before the client's close may have arrived after it reopened the file. */
   @Test
   void whoIsNotHeardOfIsAskedForWhatOthersWaitFor() {
     Client one = new Client(A);
@@ -169,7 +169,7 @@ final class SharedLocksTest {
     assertThat(calls).isBetween(1, 12);
   }
 
-  /** Else they would be lost when the Volume begins anew. */
+  /** Otherwise the locks would be lost when the Volume restarts. */
   @Test
   void locksThatHaveBecomeMoreByTheLastOneAreHeardOf() {
     Client client = new Client(A);

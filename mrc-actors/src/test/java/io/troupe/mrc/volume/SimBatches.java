@@ -30,7 +30,7 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** The {@link Batches} of a partition whose files nobody opens, for simulations elsewhere. */
+/** Wraps the {@link Batches} of a partition without open files, for tests. */
 final class SimBatches {
   private static final VolumeSettings SETTINGS =
       new VolumeSettings(
@@ -49,9 +49,9 @@ final class SimBatches {
   private Room room = Room.THERE;
 
   /**
-   * None yet; the caller says what becomes of what it is given.
+   * Creates a batcher whose commits the caller completes or fails.
    *
-   * @param commits takes what is to be written
+   * @param commits receives the batches to write
    */
   SimBatches(
       PartitionId partition,
@@ -127,12 +127,12 @@ final class SimBatches {
             });
   }
 
-  /** As transactions do it. */
+  /** Queues a change as a transaction does. */
   <T> void change(Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
     batches.add(QueuedChange.certain(change, answer));
   }
 
-  /** As a client does that asks again. */
+  /** Queues a change as a retrying client does. */
   void ask(
       Attempt attempt,
       Function<NamespaceChange, Result<Attributes>> change,
@@ -169,7 +169,6 @@ final class SimBatches {
     batches.recovered(highest);
   }
 
-  /** Nobody has any file open. */
   static final class NothingOpen implements Batches.Openers {
     @Override
     public void batchBegins() {}

@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that does one thing after the other. It asks again, under the same name, until it is
- * answered or has no patience left; whom it asks is a guess.
+ * A simulated client that runs one operation at a time. It retries with the same operation id until
+ * it gets a reply or times out, and guesses which node is the master.
  */
 final class SimClient {
   private final PartitionSim sim;
@@ -31,16 +31,16 @@ final class SimClient {
   private long patientUntil;
   private boolean askedBefore;
 
-  /** The Volume that it has heard of; 0 where it asks first. */
+  /** The known Volume incarnation; 0 if it must be requested first. */
   private long serving;
 
-  /** Of the attempt whose answer counts: what comes to an earlier one is not heard any more. */
+  /** The number of the current attempt. Replies to earlier ones are ignored. */
   private long attempts;
 
   /**
-   * One that begins when it is told to.
+   * Creates a client without starting it.
    *
-   * @param home the node beside which it runs: who is cut off from that is cut off from it
+   * @param home the node whose network partitions also apply to this client
    */
   SimClient(PartitionSim sim, SimMachine home, String name, boolean reads, int operations) {
     this.sim = sim;
@@ -84,7 +84,7 @@ final class SimClient {
     number++;
     askedBefore = false;
     began = sim.stamp();
-    // Of an open that is given up nobody would know whether it counts.
+    // After an abandoned open it would be unknown whether the open was counted.
     patientUntil =
         operation instanceof SimOperation.Create ? Long.MAX_VALUE : sim.now() + sim.patience();
     ask();

@@ -5,7 +5,7 @@ import java.util.ArrayDeque;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** What a node has of the group's log on its disk, and what is on its way there, in order. */
+/** A node's durable copy of the group's log, and the ordered queue of pending writes. */
 final class SimDisk {
   private record Write(long ticket, Runnable change) {}
 
@@ -17,14 +17,14 @@ final class SimDisk {
     writes.add(new Write(ticket, change));
   }
 
-  /** The oldest write gets there; returns its ticket. */
+  /** Completes the oldest write, and returns its ticket. */
   long finish() {
     Write write = writes.remove();
     write.change().run();
     return write.ticket();
   }
 
-  /** From some write on, none gets there. */
+  /** Loses a random suffix of the pending writes. */
   void losePower(SplittableRandom random) {
     for (int keep = random.nextInt(writes.size() + 1); keep > 0; keep--) {
       finish();

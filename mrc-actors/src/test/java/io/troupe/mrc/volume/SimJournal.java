@@ -6,8 +6,8 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * The journal of a node, as far as its Volumes see it: one turn after the other, each on a thread
- * that may stand still for a while, so that what a Volume has begun may outlive it.
+ * A node's journal as its Volumes see it. Tasks run in sequence and may stall, so a write can
+ * outlive the Volume that started it.
  */
 final class SimJournal {
   private final PartitionSim sim;
@@ -20,7 +20,7 @@ final class SimJournal {
     this.node = node;
   }
 
-  /** Told how many batches were ever written, when nothing is under way any more. */
+  /** Reports the number of batches ever written, once no write is in flight. */
   void recover(LongConsumer recovered) {
     take(
         () -> {
@@ -33,7 +33,7 @@ final class SimJournal {
   /**
    * Writes a batch.
    *
-   * @param number looked at when it is its turn; nobody else may have used it
+   * @param number the sequence number, read when the write starts; it must be unused
    */
   void write(LongSupplier number, VolumeEvent event, Consumer<Boolean> done) {
     take(

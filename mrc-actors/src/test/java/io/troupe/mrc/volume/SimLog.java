@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of the partition's group, over one life of its node: the real log, whose entries are
- * applied to records in memory, some time after they are committed. A start applies them anew.
+ * A member of the partition's group during one run of its node. It runs the real log, and applies
+ * committed entries to in-memory records after a delay. A restart applies them all again.
  */
 final class SimLog {
   private static final LogSettings SETTINGS = new LogSettings(50_000_000, 8);
@@ -39,7 +39,7 @@ final class SimLog {
   private final ArrayDeque<LogInput> inputs = new ArrayDeque<>();
   private boolean working;
 
-  /** What is proposed, until it has an index; then by that. */
+  /** The callbacks of proposals, keyed by content until they have an index, and then by index. */
   private final Map<LogEntry.Content, Consumer<Boolean>> offered = new HashMap<>();
 
   private final TreeMap<Long, Consumer<Boolean>> taken = new TreeMap<>();
@@ -47,10 +47,10 @@ final class SimLog {
   final MapRecords records = new MapRecords();
   private long applied;
 
-  /** As far as it may be applied. */
+  /** The commit index. */
   private long committed;
 
-  /** Batches among them: what the journal would call the sequence number of the Volume's events. */
+  /** The number of applied batches, which the journal uses as the Volume's sequence number. */
   private long batches;
 
   private long logServes;
@@ -68,7 +68,7 @@ final class SimLog {
     this.core = new ReplicatedLog(node.member(), SETTINGS, outline, disk.promised, 0);
   }
 
-  /** Under which its state is the newest there is; 0: under none. */
+  /** Returns the epoch in which this member's state is current; 0 if none. */
   long servingEpoch() {
     return servingEpoch;
   }
@@ -96,7 +96,10 @@ final class SimLog {
     input(new LogInput.Received(from, message));
   }
 
-  /** Told true when it is applied, false when nobody knows or it is certainly not done. */
+  /**
+   * Proposes an entry. The callback gets true once it is applied, and false if it failed or its
+   * outcome is unknown.
+   */
   void propose(LogEntry.Content content, Consumer<Boolean> done) {
     offered.put(content, done);
     input(new LogInput.Propose(content));
@@ -167,7 +170,7 @@ final class SimLog {
         });
   }
 
-  /** What is not synced is said to be on disk at once, and gets there when the system likes. */
+  /** An unsynced write is acknowledged immediately, and reaches the disk after a random delay. */
   private void write(long ticket, boolean synced, Runnable change) {
     disk.write(ticket, change);
     if (!synced) {
@@ -224,7 +227,7 @@ final class SimLog {
     return new Visible();
   }
 
-  /** Its proposer is told some time after it can be seen. */
+  /** Applies entries and notifies their proposers, possibly after the entries became visible. */
   private void apply(long upTo) {
     show(upTo);
     Collection<Consumer<Boolean>> done = new ArrayList<>(taken.headMap(upTo, true).values());

@@ -6,12 +6,12 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What outlives the process of a node: its disk and its clock. */
+/** The state that outlives a node's process: its disk and its clock. */
 final class SimMachine {
   final int index;
   final NodeId id;
 
-  /** As the group knows it. */
+  /** The node's identity in the group. */
   final MemberId member;
 
   final SimDisk disk = new SimDisk();
@@ -20,10 +20,10 @@ final class SimMachine {
   /** How far the clock is from true time, in microseconds. */
   long offset;
 
-  /** What concerns leases is not looked at until then: another thread has the processor. */
+  /** The time until which lease processing is stalled, as by CPU starvation. */
   long leasesStandStillUntil;
 
-  /** The disk has no room for more. */
+  /** Whether the disk is full. */
   boolean full;
 
   /** Null while the process is down. */

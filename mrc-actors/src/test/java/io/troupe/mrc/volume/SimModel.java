@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A tree on one machine, changed by one operation after the other. */
+/** The sequential reference model of a directory tree. */
 final class SimModel {
   /** Directories with their entries; everything else is a file. */
   final Map<Long, Map<Name, Long>> directories = new TreeMap<>();
@@ -20,12 +20,11 @@ final class SimModel {
     directories.put(FileId.ROOT_INODE, new TreeMap<>());
   }
 
-  /** As another one is now. */
   private SimModel(SimModel other) {
     other.directories.forEach((inode, entries) -> directories.put(inode, new TreeMap<>(entries)));
   }
 
-  /** What an operation would come to now: empty where it succeeds. */
+  /** Returns the error that an operation would get now; empty if it would succeed. */
   Optional<Errno> wouldFail(SimOp op) {
     return new SimModel(this).apply(op, Share.MADE);
   }
@@ -61,10 +60,10 @@ final class SimModel {
   }
 
   /**
-   * Carries out what was carried out.
+   * Applies an operation that the real partitions have committed.
    *
-   * @param made inode number of what it made
-   * @return why that was impossible
+   * @param made the number of the inode that it created
+   * @return the error if the model refuses it
    */
   Optional<Errno> apply(SimOp op, long made) {
     return switch (op) {

@@ -9,32 +9,32 @@ import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.Optional;
 
-/** A rule of the protocol that is left out: the simulation has to notice. */
+/** A deliberate bug in the transaction protocol, which the simulation must detect. */
 enum SimMutant {
   NONE,
-  /** A promise holds nothing: others change what it is about. */
+  /** A prepare takes no locks. */
   HOLDS_NOTHING,
-  /** What was decided is not written down. */
+  /** Decisions are not persisted. */
   DECIDES_FROM_MEMORY,
-  /** A transaction that its coordinator does not know counts as carried out. */
+  /** A transaction that is unknown to its coordinator counts as committed. */
   PRESUMES_COMMIT,
-  /** A decision counts for any promise to the transaction, also for one that came late. */
+  /** A decision commits any prepare of its transaction, even a delayed one. */
   IGNORES_TICKETS,
-  /** The way to the root leads past directories that others move. */
+  /** The cycle check passes directories that other transactions are moving. */
   CLIMBS_PAST_OTHERS,
-  /** Nobody looks whether a directory would be below itself. */
+  /** There is no cycle check. */
   CLIMBS_NOT,
-  /** A decision is forgotten before all have done their shares. */
+  /** A decision is deleted before all participants have committed. */
   FORGETS_EARLY,
-  /** An attempt that comes late does what a later one was refused. */
+  /** Failures are not stored, so a delayed attempt can succeed after its retry failed. */
   FORGETS_REFUSALS,
-  /** Nobody looks until when a client waits. */
+  /** Clients' deadlines are not checked. */
   IGNORES_DEADLINES;
 
   /**
-   * Gives a partition what another one tells it.
+   * Delivers a command to a partition, with this bug applied.
    *
-   * @param sometimes for what is left out now and then only
+   * @param sometimes whether an intermittent bug triggers this time
    */
   void tell(SimPartition to, VolumeCommand.Asked command, boolean sometimes) {
     switch (command) {

@@ -22,8 +22,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of a node that keeps the partition: the real lease core and the real log, and between
- * them what the actor of a group does.
+ * One run of a node that replicates the partition: the real lease core and the real log, connected
+ * as the group's actor connects them.
  */
 final class SimNode {
   private final PartitionSim sim;
@@ -34,7 +34,7 @@ final class SimNode {
   private final ArrayDeque<LeaseEvent> news = new ArrayDeque<>();
   private Epoch leaseEpoch = Epoch.NONE;
 
-  /** A renewal of what was given up may have been on its way. */
+  /** The last released epoch, for which a renewal may still be in transit. */
   private Epoch pastEpoch = Epoch.NONE;
 
   private long leasedUntil = Long.MIN_VALUE;
@@ -65,7 +65,7 @@ final class SimNode {
     tickLog();
   }
 
-  /** Unless the node has ended by then. */
+  /** Runs an action after a delay, unless the node has stopped by then. */
   void later(long delay, Runnable action) {
     sim.later(
         delay,
@@ -128,7 +128,7 @@ final class SimNode {
     flush();
   }
 
-  // ---- the lease, as the group's actor has it
+  // ---- lease handling, as in the group's actor
 
   private void hold() {
     leases.open(PartitionSim.CELL, 1, Epoch.NONE, machine.clock());
@@ -137,7 +137,7 @@ final class SimNode {
     flush();
   }
 
-  /** They come as messages, in their order. */
+  /** Delivers lease events asynchronously and in order. */
   private void news(LeaseEvent event) {
     news.add(event);
     ofLeases(sim.between(1, 1_000), () -> heard(news.remove()));
@@ -197,7 +197,7 @@ final class SimNode {
     log.input(new LogInput.Transfer(successor));
   }
 
-  /** Whether it may act for the partition, as the Volume asks it. */
+  /** Returns this node's mastership as the Volume sees it. */
   Mastership mastership() {
     long epoch = log.servingEpoch();
     if (epoch == 0 && !sim.keeps(SimRule.RECOVER_BEFORE_SERVING)) {
@@ -220,7 +220,9 @@ final class SimNode {
 
   // ---- the Volume
 
-  /** As the entity: begins when it may serve, and ends with its epoch. */
+  /**
+   * Delivers a request. Like the entity, a Volume starts when it may serve and ends with its epoch.
+   */
   void ask(VolumeCommand.Asked request) {
     Clock clock = new NodeClock();
     GroupTenure tenure =

@@ -10,12 +10,12 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** What a simulated client wants. */
+/** A namespace change of a client in the cross-partition simulation. */
 sealed interface SimOp {
   /**
-   * As it is asked of a Volume.
+   * Returns the command for a Volume.
    *
-   * @param answer gets the inode that it is answered with; 0 for none
+   * @param answer receives the inode in the reply; 0 for none
    */
   VolumeCommand.Change command(Consumer<Result<Long>> answer);
 
@@ -56,7 +56,7 @@ sealed interface SimOp {
     }
   }
 
-  /** A file, which is always made beside its directory. */
+  /** Creates a file, which is always in its directory's partition. */
   record Create(long parent, Name name) implements SimOp {
     @Override
     public VolumeCommand.Change command(Consumer<Result<Long>> answer) {

@@ -17,29 +17,29 @@ import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * What a client has open. Now and then it asks who serves, tells a Volume that does not know of
- * some, and then closes what it needs no more: one message at a time.
+ * A simulated client's open files. It periodically polls the Volume's incarnation, reports files
+ * that this Volume does not know, and then sends its closes, one message at a time.
  */
 final class SimOpens {
-  /** An open, as a Volume has answered it. */
+  /** An open and the Volume incarnation that counted it. */
   record Answered(long inode, long volume) {}
 
   private final PartitionSim sim;
   private final SimMachine home;
   private final ActorRef<SessionEvent> session;
 
-  /** With the Volumes that know of each. */
+  /** The open inodes, with the Volume incarnations that know each. */
   private final Map<Long, Set<Long>> open = new HashMap<>();
 
   private List<Long> toClose = new ArrayList<>();
 
-  /** Under way, until they are answered. */
+  /** The closes in flight. */
   private List<Long> closing = List.of();
 
   private long number;
   private long round;
 
-  /** Somebody may have been told what is to be told once more before anything is closed. */
+  /** Whether a report is unacknowledged, and must be repeated before any close. */
   private boolean telling;
 
   private Optional<Answered> answered = Optional.empty();
@@ -58,19 +58,19 @@ final class SimOpens {
     return session;
   }
 
-  /** A Volume has counted one; the answer is on its way. */
+  /** Records that a Volume has counted an open and is about to reply. */
   void answered(long inode) {
     answered = Optional.of(new Answered(inode, sim.acting().number));
   }
 
-  /** What the answer that is given just now has opened. */
+  /** Returns the open that belongs to the reply being sent. */
   Optional<Answered> ofThisAnswer() {
     Optional<Answered> last = answered;
     answered = Optional.empty();
     return last;
   }
 
-  /** The client has it. */
+  /** Records an open whose reply has reached the client. */
   void opened(Answered file) {
     open.put(file.inode(), new HashSet<>(Set.of(file.volume())));
   }
@@ -89,7 +89,7 @@ final class SimOpens {
     return open.isEmpty() && toClose.isEmpty() && closing.isEmpty();
   }
 
-  /** Whether a Volume takes a file away that it has to know of. */
+  /** Whether this Volume must keep the file: it knows of the open, or is in its grace period. */
   boolean misses(long inode, SimVolume volume) {
     Set<Long> knowing = open.get(inode);
     return knowing != null

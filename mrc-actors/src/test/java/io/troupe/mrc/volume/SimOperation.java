@@ -21,31 +21,29 @@ import java.util.function.LongConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * What the clients of the simulation do in the root of a volume: with directories, whose mode tells
- * who made them, with a file's name and another one's size, and with extended attributes. Each
- * operation says how a Volume is asked for it, and what it does to a plain map. Answers are text.
+ * An operation of a simulated client in a volume's root: on directories, whose mode identifies
+ * their creation, on one file's name and another's size, or on extended attributes. Each defines
+ * its Volume command and its effect on a plain map. Replies are strings.
  */
 sealed interface SimOperation {
   String DONE = "done";
 
-  /** Not yet, or not there. */
+  /** The client must retry, later or on another node. */
   String AGAIN = Errno.EAGAIN.name();
 
-  /** Nothing is done. */
+  /** The disk is full, and the operation had no effect. */
   String FULL = Errno.ENOSPC.name();
 
-  /** Operations with different keys do not concern each other. */
+  /** Operations with different keys are independent. */
   String key();
 
-  /** What it leaves of the key's names, and what it is answered. */
+  /** Returns the model's next state for this key, and the expected reply. */
   Model.Step<Map<String, Integer>, String> on(Map<String, Integer> names);
 
-  /** One that changes nothing. */
   sealed interface Read extends SimOperation {
     VolumeCommand.Read command(Consumer<String> answer);
   }
 
-  /** One that may change something. */
   sealed interface Change extends SimOperation {
     VolumeCommand.Repeatable command(Consumer<String> answer);
   }
@@ -66,7 +64,7 @@ sealed interface SimOperation {
 
   // ---- directories
 
-  /** What concerns several names at a time. */
+  /** Directory operations share one key, since some involve several names. */
   sealed interface OfTree extends SimOperation {
     @Override
     default String key() {
@@ -147,7 +145,7 @@ sealed interface SimOperation {
     }
   }
 
-  /** Of two names that differ. */
+  /** The two names must differ. */
   record Move(String from, String to) implements OfTree, Change {
     @Override
     public VolumeCommand.Change command(Consumer<String> answer) {
@@ -217,7 +215,7 @@ sealed interface SimOperation {
 
   // ---- files
 
-  /** Of a file that is opened with it. */
+  /** Creates and opens the file. */
   record Create(ActorRef<SessionEvent> session, LongConsumer opened) implements Change {
     @Override
     public String key() {
@@ -270,7 +268,7 @@ sealed interface SimOperation {
     }
   }
 
-  /** Of the file that is always there. */
+  /** Truncates the permanent file. */
   record Truncate(int size) implements Change {
     @Override
     public String key() {
@@ -307,13 +305,15 @@ sealed interface SimOperation {
     }
   }
 
-  // ---- what they share
+  // ---- helpers
 
   private static String tag(int mode) {
     return "" + (mode & 07777);
   }
 
-  /** The root is always there: it was made, and is gone by the time of a later attempt. */
+  /**
+   * The root always exists, so ENOENT means that the inode was created and removed before a retry.
+   */
   private static String made(String answer) {
     return answer.equals(Errno.ENOENT.name()) ? DONE : answer;
   }

@@ -17,15 +17,14 @@ import java.util.SequencedSet;
 import java.util.UUID;
 
 /**
- * Records that tell in which order clients' changes were carried out. Each looks first whether it
- * was before; the last who does so in a batch is the one that leaves an outcome there.
+ * Wraps the records to observe the order in which clients' changes are applied. Each attempt first
+ * reads its stored outcome, and the last one to do so in a batch writes the new outcome.
  */
 record SimOutcomes(MapRecords records, SequencedSet<ByteBuffer> looks) implements Records {
   /**
    * Changes that are committed together.
    *
-   * @param outcomes of clients' changes among them that were carried out, in their order, with the
-   *     inode that each was answered with
+   * @param outcomes the applied client operations in order, with the inode in each reply
    */
   record Batch(List<RecordChange> changes, Map<OperationId, Long> outcomes) {}
 
@@ -46,7 +45,7 @@ record SimOutcomes(MapRecords records, SequencedSet<ByteBuffer> looks) implement
     records.scan(table, from, to, visitor);
   }
 
-  /** What was looked at since the last one belongs to it. */
+  /** Returns a batch with the outcomes that were read since the previous one. */
   Batch batch(List<RecordChange> changes) {
     Map<ByteBuffer, byte[]> left = new LinkedHashMap<>();
     for (RecordChange change : changes) {
@@ -68,7 +67,7 @@ record SimOutcomes(MapRecords records, SequencedSet<ByteBuffer> looks) implement
     return new Batch(changes, outcomes);
   }
 
-  /** As the keys have it: volume, partition, client, place. */
+  /** Parses an outcome key: volume, partition, client, slot. */
   private static OperationId idOf(ByteBuffer key, long number) {
     return new OperationId(
         new UUID(key.getLong(18), key.getLong(26)), Short.toUnsignedInt(key.getShort(34)), number);

@@ -37,8 +37,8 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * One MRC with one of the volume's partitions: the real {@link ServedPartition} over records in
- * memory and a disk that stands still, is full, and forgets nothing that it has said.
+ * One MRC with one of the volume's partitions: the real {@link ServedPartition} over in-memory
+ * records. Its disk can hang or fill up, but loses no acknowledged write.
  */
 final class SimPartition {
   static final VolumeId VOLUME = new VolumeId(new UUID(7, 7));
@@ -63,15 +63,14 @@ final class SimPartition {
   final MapRecords records = new MapRecords();
   final Namespace namespace;
 
-  /** Of the life it is in; it ends with a crash. */
+  /** The current process, which ends with a crash. */
   Life life;
 
   boolean up = true;
 
-  /** Its disk takes nothing before that. */
   long standsStillUntil;
 
-  /** It has no room before that. */
+  /** The time until which the disk is full. */
   long fullUntil;
 
   SimPartition(AcrossSim sim, int number) {
@@ -86,7 +85,7 @@ final class SimPartition {
     this.life = new Life();
   }
 
-  /** Whatever was not committed is lost, or just was, and nobody is told. */
+  /** Crashes the process. The batch in flight is either lost or committed, without a reply. */
   void crash() {
     up = false;
     life.end();
@@ -179,7 +178,7 @@ final class SimPartition {
       sim.commit(SimPartition.this, batch);
     }
 
-    /** What failed by time alone is written by then, and what failed otherwise is not. */
+    /** Resolves a failed persist: one that only timed out is written, and any other is not. */
     private void recover(SimOutcomes.Batch batch) {
       if (sim.random.nextBoolean()) {
         write(batch);
@@ -203,7 +202,7 @@ final class SimPartition {
     @Override
     public void discarded(List<Tree.Garbage> files) {}
 
-    // ---- the others
+    // ---- partition context
 
     @Override
     public <T> void ask(

@@ -186,7 +186,7 @@ final class SimPartitions {
     }
   }
 
-  /** Where nothing goes wrong. */
+  /** Sends a request directly, without network faults, and runs until the reply. */
   <T> Result<T> now(long inode, Function<ActorRef<Result<T>>, VolumeCommand.Asked> command) {
     List<Result<T>> answers = new ArrayList<>();
     node(inode).life.served.ask(command.apply(SimRefs.to(answers::add)));
@@ -244,7 +244,7 @@ final class SimPartitions {
       return new Namespace(id, records);
     }
 
-    /** Back to a state that was: nothing comes of it that was not there before. */
+    /** Rolls back to a random earlier state that includes all synced commits. */
     void losePower() {
       life.isOver = true;
       log.subList(synced + random.nextInt(log.size() - synced + 1), log.size()).clear();

@@ -9,7 +9,7 @@ import org.apache.pekko.actor.testkit.typed.internal.FunctionRef;
 import org.apache.pekko.actor.typed.ActorRef;
 import scala.runtime.BoxedUnit;
 
-/** References to nobody's actors, for simulations that have the messages of real ones. */
+/** Actor references backed by callbacks, for simulations that use real messages without actors. */
 public final class SimRefs {
   private static final RootActorPath ROOT =
       new RootActorPath(Address.apply("pekko", "simulation"), "/");
@@ -17,12 +17,12 @@ public final class SimRefs {
 
   private SimRefs() {}
 
-  /** What it is told somebody gets at once. */
+  /** Returns a reference that passes each message to the receiver synchronously. */
   public static <T> ActorRef<T> to(Consumer<? super T> receiver) {
     return ref(SOMEBODY, receiver);
   }
 
-  /** A client, as others know it. */
+  /** Returns a client's session reference that ignores its events. */
   static ActorRef<SessionEvent> session(String name) {
     return session(name, event -> {});
   }

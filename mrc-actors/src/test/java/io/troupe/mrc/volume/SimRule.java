@@ -1,42 +1,45 @@
 package io.troupe.mrc.volume;
 
 /**
- * Rules that what clients see rests on. Only tests leave one out, to see that it is noticed. Those
- * within the lease protocol and the replicated log have simulators of their own.
+ * The rules on which a replicated partition's consistency depends. Tests disable one at a time to
+ * verify that the simulation detects it. The internal rules of the lease protocol and the
+ * replicated log have their own simulators.
  */
 enum SimRule {
   /** A node answers only as long as its lease is valid by its clock. */
   ANSWER_UNDER_THE_LEASE(16),
-  /** A node that was started anew votes for no lease until all that it forgot has ended. */
+  /**
+   * A restarted node votes for no lease until all leases that it may have forgotten have expired.
+   */
   MUTE_AFTER_A_START(30),
-  /** Who has the lease serves only when its log has all that was ever committed. */
+  /** The lease holder serves only when its log has all committed entries. */
   RECOVER_BEFORE_SERVING(30),
-  /** And only when its records have it, too. */
+  /** The lease holder serves only when it has applied all committed entries. */
   APPLY_BEFORE_SERVING(391),
   /** A change is answered when it is committed. */
   COMMIT_BEFORE_ANSWERING(1),
-  /** Committed is what more than half have on disk. */
+  /** An entry is committed only when a majority has it on disk. */
   MAJORITY(1),
-  /** A member takes nothing of an epoch that is older than its promise. */
+  /** A member refuses entries from an epoch older than the one that it has promised. */
   REFUSE_OLD_EPOCHS(17),
-  /** Entries are on disk before that is said. */
+  /** Entries are synced before they are acknowledged. */
   KEEP_ENTRIES(2),
-  /** A batch is refused when somebody else has committed since its base was read. */
+  /** A batch is refused if another Volume has committed since the batch was built. */
   REFUSE_BATCHES_OF_BEFORE(983),
-  /** A Volume reads nothing while a batch of one before it may be on its way to the records. */
+  /** A Volume reads nothing while a predecessor's batch may be in flight. */
   RECOVER_BEFORE_READING(1750),
-  /** No file without a name goes before clients had the time to tell what they have open. */
+  /** No orphan is deleted before the grace period for reporting opens has ended. */
   WAIT_FOR_OPENS(3),
-  /** What takes several records is read from one state of them. */
+  /** A read of several records uses one snapshot. */
   READ_ONE_STATE(1618),
-  /** What a change came to is remembered in the same commit. */
+  /** A change's outcome is stored in the same commit. */
   REMEMBER_OUTCOMES(1),
-  /** What changed nothing is remembered, too, where the client had asked before. */
+  /** An outcome that changed nothing is stored too if the client has retried. */
   REMEMBER_WHAT_CHANGED_NOTHING(803),
-  /** A change, which may open a file, is for the Volume that its client has heard of. */
+  /** A change, which may open a file, is bound to the Volume incarnation that its client knows. */
   ASK_ONE_VOLUME(37254);
 
-  /** A seed that missed it when this was written: the search for one begins there. */
+  /** A seed that has detected the disabled rule. The search for a failing seed starts there. */
   final long missedBy;
 
   SimRule(long missedBy) {

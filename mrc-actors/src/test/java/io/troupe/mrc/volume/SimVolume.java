@@ -27,7 +27,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * A {@link VolumeEntity} without an actor: its {@link ServedPartition}, over the simulated journal.
  */
 final class SimVolume implements Surroundings, Batches.Port {
-  /** So long after its begin it takes every file for one that may be open. */
+  /** How long after its start the Volume treats every file as possibly open, in microseconds. */
   static final long GRACE = 2_000_000;
 
   private static final VolumeSettings SETTINGS =
@@ -52,7 +52,7 @@ final class SimVolume implements Surroundings, Batches.Port {
   final long number;
   final long begun;
 
-  /** Of the last event that its committer knows of. */
+  /** The sequence number of the last event that the committer knows. */
   private long sequence;
 
   private boolean over;
@@ -93,7 +93,7 @@ final class SimVolume implements Surroundings, Batches.Port {
     later(Duration.ofNanos(grace * 1_000), this::graceOver);
   }
 
-  /** Whoever is answered meanwhile is answered by this one. */
+  /** Runs an action whose replies are attributed to this Volume. */
   private void acts(Runnable action) {
     sim.acts(this, action);
   }
@@ -113,7 +113,7 @@ final class SimVolume implements Surroundings, Batches.Port {
     served.batches().giveUp("another master");
   }
 
-  /** What is left of files without a name is looked after from then on, as the reaper does. */
+  /** Ends the grace period, and starts rechecking orphans as the reaper does. */
   private void graceOver() {
     served.opens().graceOver();
     remind();
@@ -159,7 +159,7 @@ final class SimVolume implements Surroundings, Batches.Port {
     files.forEach(f -> sim.discarded(f.inode(), this));
   }
 
-  // ---- the others
+  // ---- partition context
 
   @Override
   public long nanos() {
@@ -194,7 +194,7 @@ final class SimVolume implements Surroundings, Batches.Port {
   @Override
   public void unwatch(ActorRef<SessionEvent> session) {}
 
-  /** There is nothing to be cut on any OSD. */
+  /** There is no OSD data to truncate. */
   @Override
   public void tellFile(long inode, FileCommand command) {}
 

@@ -33,7 +33,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What of a Volume waits for the disk. No interval ends within the test. */
+/**
+ * Tests which of a Volume's changes are synced. The sync interval never elapses during the test.
+ */
 final class VolumeDurabilityTest {
   private static final UUID CLIENT = new UUID(8, 8);
 
@@ -98,7 +100,7 @@ final class VolumeDurabilityTest {
   @Test
   void changesAtAnIntervalAreAnsweredWithoutASync() {
     serve(MetadataDurability.INTERVAL);
-    long file = volume.file("first"); // has the numbers of earlier starts passed over
+    long file = volume.file("first"); // triggers the skip of inode numbers
     long before = syncs();
 
     volume.file("a");
@@ -160,7 +162,7 @@ final class VolumeDurabilityTest {
                 new VolumeCommand.Durable(report(file, 10, r))));
     assertThat(syncs()).isEqualTo(syncs + 1);
 
-    // The report changes nothing any more, but what is before it has to get there all the same.
+    // The report changes nothing, but earlier commits must still be synced.
     volume.file("g");
     volume.<Attributes>done(r -> new VolumeCommand.Durable(report(file, 10, r)));
     assertThat(syncs()).isEqualTo(syncs + 2);
@@ -218,7 +220,7 @@ final class VolumeDurabilityTest {
     sync();
     long syncs = syncs();
 
-    // Initialize, which found the volume there, came first, and took the numbers along.
+    // The repeated Initialize is the first batch, and carries the skip.
     serveAgain(MetadataDurability.INTERVAL);
     assertThat(syncs()).isEqualTo(syncs + 1);
     volume.file("a");
@@ -246,7 +248,7 @@ final class VolumeDurabilityTest {
     assertThat(volume.file("c")).isEqualTo(first + 2);
   }
 
-  /** The Volume looks when it renews its lease. */
+  /** Publishes a policy, which the Volume reads at its next lease renewal. */
   private void directorySays(VolumePolicy policy) {
     node.show(
         new VolumeRecord(
@@ -259,7 +261,7 @@ final class VolumeDurabilityTest {
     volume.<Incarnation>done(VolumeCommand.GetIncarnation::new);
   }
 
-  /** How many syncs a change takes whose client says so. */
+  /** Returns the number of syncs for a change from a client with this durability setting. */
   private long syncsOfAChange(long file, Optional<MetadataDurability> said) {
     long before = syncs();
     Attempt attempt = new Attempt(new OperationId(CLIENT, 2, ++changes), false, 0, 0, said);

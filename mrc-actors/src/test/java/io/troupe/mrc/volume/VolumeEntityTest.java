@@ -68,7 +68,7 @@ final class VolumeEntityTest {
 
   private ServedVolume volume;
 
-  /** Of a persistence id, how many of its next commits fail. */
+  /** The number of upcoming commits that fail, by persistence id. */
   private static final Map<String, AtomicInteger> FAILING = new ConcurrentHashMap<>();
 
   private static CommitRoute failing(AtomicInteger left) {
@@ -122,7 +122,7 @@ final class VolumeEntityTest {
     int before = volume.events();
     TestProbe<Result<CreatedFile>> answers = node.probe();
     TestProbe<Result<Done>> made = node.probe();
-    // Without the lease they wait; with it they come faster than the first one is durable.
+    // The requests wait for the lease, and then queue up behind the first commit.
     volume.tell(new VolumeCommand.Initialize(ServedVolume.POLICY, made.ref()));
     for (int i = 0; i < files; i++) {
       volume.tell(Asking.create("f" + i, answers.ref()));
@@ -221,7 +221,7 @@ final class VolumeEntityTest {
     assertThat(volume.<List<Name>>done(r -> new VolumeCommand.ListXattrs(ROOT, r))).isEmpty();
     large.expectNoMessage(Duration.ZERO);
 
-    // And again, on the committer that came after; then everything is still there.
+    // The replacement committer fails too, and still nothing is lost.
     nextCommitFails();
     volume.tell(setXattr(large));
     failed(Errno.EIO, large.receiveMessage(TestNode.LIMIT));
@@ -349,7 +349,7 @@ final class VolumeEntityTest {
     assertThat(volume.<Attributes>done(r -> reported(2, a, after, r)).mtime()).isEqualTo(after);
   }
 
-  /** By a client that knows the MRC's clock, as it shows by telling until when it waits. */
+  /** Returns a size report with a deadline, which shows that the client knows the MRC's clock. */
   private static VolumeCommand reported(
       long number, long inode, FileTime written, ActorRef<Result<Attributes>> replyTo) {
     long until = ChronoUnit.MICROS.between(Instant.EPOCH, ServedVolume.NOW.plusSeconds(9));
@@ -376,7 +376,7 @@ final class VolumeEntityTest {
 
     ActorRef<SessionEvent> session = node.<SessionEvent>probe().ref();
     files.tell(new FileCommand.Truncate(attempt(1), 0, Optional.of(session), 0, answers.ref()));
-    cut(0, 0).replyTo().tell(DONE); // it is there
+    cut(0, 0).replyTo().tell(DONE); // the probe
     cut(1, 0).replyTo().tell(Result.failed(Errno.EIO, "disk"));
     assertThat(answers.receiveMessage(TestNode.LIMIT).orThrow().truncatePending()).isTrue();
 

@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** What verbs ask the office of a node with role dir, on its machine and with its key. */
+/**
+ * The {@code --node} option of subcommands that call the certificate authority of a DIR node. They
+ * run on that node's machine and authenticate with its key.
+ */
 final class AtOffice {
   @Option(
       names = "--node",
@@ -21,7 +24,10 @@ final class AtOffice {
               + " DATA/access.conf")
   private String node = "127.0.0.1:2551";
 
-  /** The words behind its yes; throws with a line that says why not. */
+  /**
+   * Sends a request and returns the fields of a successful reply. Throws with the reason if the
+   * request is refused.
+   */
   List<String> ask(CommonOptions common, String... words) throws IOException {
     String address = ClusterNode.hostPort(node);
     Config config = LocalNodes.complete(common.load(ConfigFactory.empty()), List.of(address));
@@ -37,7 +43,7 @@ final class AtOffice {
     return Offices.ask(office, security.trust(), security.key(), words);
   }
 
-  /** To the cluster of that node. */
+  /** Connects to the cluster of the selected node. */
   Outside connect(CommonOptions common) {
     ClusterOptions cluster = new ClusterOptions();
     cluster.node = node;

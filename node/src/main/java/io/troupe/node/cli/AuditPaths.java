@@ -17,14 +17,14 @@ import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Paths for the entries of an audit log, which has inodes: as the log has told of them up to then,
- * else as they are now.
+ * Resolves the inodes of audit log entries to paths. Prefers the names seen in earlier entries, and
+ * falls back to the current namespace.
  */
 final class AuditPaths {
   private static final int MOST = 1_000_000;
   private static final int DEEPEST = 2_048;
 
-  /** What is there now, by inode. */
+  /** Looks up the current path of an inode. */
   interface Present {
     Optional<String> pathOf(long inode) throws InterruptedException;
   }
@@ -37,7 +37,7 @@ final class AuditPaths {
     this.present = present;
   }
 
-  /** By one walk through the volume, when the first is asked for. */
+  /** Returns a lookup that walks the volume once, on first use. */
   static Present walking(VolumeFileSystem fs) {
     Map<Long, String> found = new HashMap<>();
     TreeWalk.Visitor note =
@@ -61,7 +61,7 @@ final class AuditPaths {
     };
   }
 
-  /** {@code #INODE} stands for what is not known. */
+  /** Returns the target's path, with {@code #INODE} in place of an unknown prefix. */
   String of(AuditEntry.Target target) throws InterruptedException {
     Deque<String> parts = new ArrayDeque<>();
     if (!target.name().equals(Name.NONE)) {
@@ -79,7 +79,7 @@ final class AuditPaths {
     return path.isEmpty() ? "/" : path;
   }
 
-  /** For those that follow. */
+  /** Records the names that an entry creates or changes, to resolve later entries. */
   void learn(AuditEntry e) {
     if (e.errno() != 0 || e.to().isEmpty()) {
       return;

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The audit logs of a volume's partitions as one, in the order of their times. */
+/** Merges the audit logs of a volume's partitions in time order. */
 final class AuditReader {
   /** See {@link VolumeFileSystem#audit}. */
   interface Pages {
@@ -25,16 +25,16 @@ final class AuditReader {
   private final Pages pages;
   private final LongConsumer lost;
 
-  /** Of each partition the number of the entry that is to come. */
+  /** The number of the next entry of each partition. */
   private final long[] next;
 
   private final List<Deque<AuditEntry>> fetched;
   private final BitSet ended = new BitSet();
 
   /**
-   * From the oldest that there are.
+   * Creates a reader that starts at the oldest entries.
    *
-   * @param lost is told how many were dropped before they were read
+   * @param lost receives the number of entries that were dropped before they were read
    */
   AuditReader(int partitions, Pages pages, LongConsumer lost) {
     this.pages = pages;
@@ -44,12 +44,12 @@ final class AuditReader {
     Arrays.fill(next, 1);
   }
 
-  /** Behind the entry that came last. */
+  /** Returns the position after the last entry returned. */
   String cursor() {
     return Arrays.stream(next).mapToObj(Long::toString).collect(Collectors.joining("."));
   }
 
-  /** Before the first is read. */
+  /** Moves to a cursor. Must be called before the first read. */
   void goTo(String cursor) {
     String[] parts = cursor.split("\\.", -1);
     if (parts.length != next.length
@@ -60,7 +60,9 @@ final class AuditReader {
     Arrays.setAll(next, partition -> Long.parseLong(parts[partition]));
   }
 
-  /** Empty at the end; who asks again then gets what has come since. */
+  /**
+   * Returns the next entry, or empty at the end. A later call returns entries appended since then.
+   */
   Optional<AuditEntry> next() throws InterruptedException {
     for (int partition = 0; partition < next.length; partition++) {
       if (fetched.get(partition).isEmpty() && !ended.get(partition)) {

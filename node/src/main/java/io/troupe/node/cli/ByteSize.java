@@ -25,7 +25,7 @@ final class ByteSize {
     }
   }
 
-  /** Reads one that may be large. */
+  /** Reads a size that may exceed the range of an int. */
   static final class LongConverter implements ITypeConverter<Long> {
     @Override
     public Long convert(String value) {
@@ -45,7 +45,7 @@ final class ByteSize {
     return new TypeConversionException("'" + value + "' is not a size such as 64KiB or 1MiB");
   }
 
-  /** For people: 1.5 GiB. */
+  /** Formats a size for display, such as 1.5 GiB. */
   static String show(long bytes) {
     double v = bytes;
     int u = 0;

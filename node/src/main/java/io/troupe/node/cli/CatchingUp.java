@@ -6,13 +6,13 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells when a node has what it has missed: until then those who keep a partition with it may be
- * needed, and are not to be stopped.
+ * Prints a node's progress in catching up with its groups. Until it has caught up, the other
+ * members may be needed and should not be stopped.
  */
 final class CatchingUp {
   private CatchingUp() {}
 
-  /** Returns at once. */
+  /** Starts reporting on a background thread. */
   static void tell(NodeRuntime node) {
     var unused = Thread.ofVirtual().name("catching-up").start(() -> follow(node));
   }
@@ -39,7 +39,7 @@ final class CatchingUp {
     }
   }
 
-  /** What sets of OSDs keep beside their logs. */
+  /** Waits for the file data of replica sets, which is copied separately from their logs. */
   private static void awaitContent(NodeRuntime node) throws InterruptedException {
     FilledSets sets = new FilledSets();
     long before = 0;

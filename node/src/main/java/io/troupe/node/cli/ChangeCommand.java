@@ -9,8 +9,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * What the verbs have in common that change who keeps something: the cluster notes what is wanted
- * and does it; the command waits and shows how far it is. To end it changes nothing.
+ * Base class of subcommands that change a group's members or master. The cluster records the
+ * request and executes it; the command only waits and prints progress, so interrupting it does not
+ * cancel the change.
  */
 abstract class ChangeCommand implements Callable<Integer> {
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
@@ -20,7 +21,7 @@ abstract class ChangeCommand implements Callable<Integer> {
       description = "return as soon as the cluster has recorded the request")
   private boolean noWait;
 
-  /** How all that is changed is now, and how that is shown. */
+  /** The current membership of the affected groups, and its display text. */
   record State(List<KeptBy> keptBy, String text) {}
 
   abstract CommonOptions common();
@@ -31,7 +32,7 @@ abstract class ChangeCommand implements Callable<Integer> {
 
   abstract State look(Outside troupe) throws InterruptedException;
 
-  /** What is changed, for people. */
+  /** Returns the display name of the affected groups. */
   abstract String what();
 
   @Override

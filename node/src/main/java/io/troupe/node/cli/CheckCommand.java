@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code troupe check}: whether the content of files is what was written, in all copies. */
+/** {@code troupe check}: verifies the data of files in all replicas. */
 @Command(
     name = "check",
     description =

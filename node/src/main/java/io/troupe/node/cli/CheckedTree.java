@@ -9,8 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
 /**
- * Has the content of files checked, one after the other, while others use the volume: what they
- * remove meanwhile is passed over.
+ * Scrubs files one by one while the volume is in use. Skips files that are deleted concurrently.
  */
 final class CheckedTree {
   private final TreeWalk.Pages pages;
@@ -22,10 +21,10 @@ final class CheckedTree {
   private CheckedContent all = CheckedContent.NOTHING;
 
   /**
-   * Makes one.
+   * Creates a scrubber.
    *
-   * @param contents checks the content of an inode
-   * @param tell gets a line for each file that cannot be read
+   * @param contents scrubs the data of an inode
+   * @param tell receives a line for each unreadable file
    */
   CheckedTree(
       TreeWalk.Pages pages,
@@ -59,7 +58,7 @@ final class CheckedTree {
                     + " failing disk");
   }
 
-  /** With all that is below it. */
+  /** Scrubs a directory recursively. */
   void directory(long inode, String path) throws InterruptedException {
     new TreeWalk(pages, (directory, called) -> {}, this::file).from(inode, path);
   }

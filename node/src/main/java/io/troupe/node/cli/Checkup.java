@@ -18,9 +18,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * What a machine has of what Troupe needs, a line each. Changes nothing.
+ * Checks whether a machine meets Troupe's requirements, and prints one line per check. Changes
+ * nothing.
  *
- * <p>What is MISSING keeps a node or a mount from working here; a note is for people to judge.
+ * <p>MISSING means that a node or mount cannot work here; a note is advisory.
  */
 final class Checkup {
   private static final long SHARED_BYTES = 256L << 20;
@@ -65,7 +66,7 @@ final class Checkup {
     }
   }
 
-  /** Leases count on clocks that agree. */
+  /** Checks time synchronization, on which leases depend. */
   void clock() {
     Optional<Boolean> inSync = systemd.isClockSynchronized();
     expect(
@@ -81,7 +82,10 @@ final class Checkup {
     }
   }
 
-  /** Debian, for one, has a machine's own name stand for 127.0.1.1 in /etc/hosts. */
+  /**
+   * Warns if the host name resolves to a loopback address, as with Debian's 127.0.1.1 in
+   * /etc/hosts.
+   */
   void hostName() {
     try {
       InetAddress own = InetAddress.getLocalHost();
@@ -143,7 +147,7 @@ final class Checkup {
     }
   }
 
-  /** Whether anybody listens where a node is said to be. */
+  /** Checks whether a process listens at a node's address. */
   void node(String hostPort) {
     InetSocketAddress socket = ClusterNode.socket(hostPort);
     if (socket.isUnresolved()) {

@@ -6,7 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code troupe client}: who may mount. */
+/** {@code troupe client}: manages the keys of client machines. */
 @Command(
     name = "client",
     description = "Manage the keys of client machines in a secured cluster.",
@@ -16,7 +16,7 @@ final class ClientCommand implements Runnable {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  /** The shared options, for a verb below this one. */
+  /** Returns the common options for a subcommand of this command. */
   static CommonOptions of(@Nullable ClientCommand client) {
     return TroupeCommand.of(client == null ? null : client.parent);
   }

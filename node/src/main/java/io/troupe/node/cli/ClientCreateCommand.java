@@ -50,7 +50,7 @@ final class ClientCreateCommand implements Callable<Integer> {
     Path file =
         (out == null ? Path.of(Bearer.fresh(name, Set.of()).name() + ".pem") : out)
             .toAbsolutePath();
-    // Before the name is taken.
+    // Check the file first, because issuing the key uses up the name.
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new CommandFailure(file + " already exists; choose another file with --out");
     }

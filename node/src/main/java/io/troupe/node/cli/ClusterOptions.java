@@ -2,7 +2,7 @@ package io.troupe.node.cli;
 
 import picocli.CommandLine.Option;
 
-/** Where the cluster is, for verbs that ask it something from outside. */
+/** The {@code --node} option of subcommands that connect to a cluster as a client. */
 final class ClusterOptions {
   @Option(
       names = "--node",

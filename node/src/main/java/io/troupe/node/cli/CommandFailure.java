@@ -1,6 +1,6 @@
 package io.troupe.node.cli;
 
-/** A command could not be carried out; the message is what the user reads. */
+/** Signals that a command failed. The message is shown to the user. */
 final class CommandFailure extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

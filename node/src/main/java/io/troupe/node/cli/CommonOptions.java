@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** What every verb understands; may stand before or after the verb. */
+/** Options of all subcommands, accepted before or after the subcommand's name. */
 final class CommonOptions {
   private final Map<String, String> keys = new LinkedHashMap<>();
 
@@ -53,7 +53,7 @@ final class CommonOptions {
       description = "write debug logs to standard error")
   boolean verbose;
 
-  /** Loads that file in place of all options that give settings. */
+  /** Loads the given file, and ignores all options that supply settings. */
   Config loadOnly(Path settings) {
     setLogLevel();
     return Configuration.load(Optional.of(settings), Map.of(), ConfigFactory.empty());

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What somebody should look at, a line each: the cause, and what to do. */
+/** Lists the problems that need an operator's attention, one line each with cause and remedy. */
 final class Concerns {
-  /** A disk of which less is free counts as one that fills. */
+  /** A disk is low on space if less than its capacity divided by this number is free. */
   private static final int PART_FREE = 20;
 
   private final DirectoryView view;
@@ -145,7 +145,7 @@ final class Concerns {
     }
   }
 
-  /** Of content that several OSDs keep. */
+  /** Adds the warnings about replica sets. */
   private void sets() {
     copies
         .outOfReach()

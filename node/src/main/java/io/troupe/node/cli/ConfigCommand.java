@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code troupe config}: which settings count, and who says so. */
+/** {@code troupe config}: shows the effective settings and their sources. */
 @Command(
     name = "config",
     description =
@@ -73,7 +73,7 @@ final class ConfigCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** As it may stand in a file. */
+  /** Formats a setting in the syntax of a configuration file. */
   private static String line(String name, ConfigValue value) {
     String text = String.valueOf(value.unwrapped());
     boolean plain = text.matches("[A-Za-z0-9][A-Za-z0-9.-]*");

@@ -6,7 +6,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** Of commands that mount. */
+/** The {@code --consistency} option of subcommands that mount. */
 final class ConsistencyOption {
   @Option(
       names = "--consistency",

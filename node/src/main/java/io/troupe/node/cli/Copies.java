@@ -18,14 +18,14 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** How the copies of content are that several OSDs keep: what is missing, and what that means. */
+/** Summarizes the health of the replica sets: which replicas are missing, and the consequences. */
 final class Copies {
   private final DirectoryView view;
 
-  /** By the number of their set. */
+  /** The status reported by each set's master, by set number. */
   private final Map<Integer, PartitionStatus> told;
 
-  /** Those of which fewer OSDs have everything than are to. */
+  /** The sets that have fewer complete replicas than configured. */
   private final List<OsdSet> fewer;
 
   private Copies(DirectoryView view, Map<Integer, PartitionStatus> told) {
@@ -48,7 +48,7 @@ final class Copies {
                     p -> OsdSet.ofLog(p.partition()), Function.identity(), (a, b) -> a)));
   }
 
-  /** Whom sets without a majority miss, each company once. */
+  /** Returns the offline members of each set without a quorum, omitting duplicate lists. */
   List<List<NodeId>> outOfReach() {
     return view.sets().stream()
         .filter(s -> view.spare(s) < 0)
@@ -62,21 +62,21 @@ final class Copies {
         .toList();
   }
 
-  /** Sets of an OSD that is away, and that nobody serves before it or another one is back. */
+  /** Counts the sets without a quorum that the given offline OSD belongs to. */
   long waitingFor(NodeId node) {
     return view.sets().stream()
         .filter(s -> view.spare(s) < 0 && s.keepers().members().contains(node))
         .count();
   }
 
-  /** Those that are there and have everything, as far as the master has told. */
+  /** Counts the online replicas that are complete, using the master's report if there is one. */
   private long whole(OsdSet set) {
     return view.completeReplicas(set, Optional.ofNullable(told.get(set.number())));
   }
 
   /**
-   * Sets of which one more failure puts content out of reach: too few would be left to vote, or
-   * nobody who has everything. Those that have all their copies count, too, since two are few.
+   * Returns the sets that one more failure would leave without a quorum or without a complete
+   * replica. Includes sets that are not degraded, because two members tolerate no failure.
    */
   private List<OsdSet> endangered() {
     return view.sets().stream()
@@ -84,7 +84,10 @@ final class Copies {
         .toList();
   }
 
-  /** What the masters of these sets have counted; a striped file counts in each of its sets. */
+  /**
+   * Summarizes the file counts reported by the sets' masters. A striped file counts in each of its
+   * sets.
+   */
   private LongSummaryStatistics files(List<OsdSet> sets) {
     return sets.stream()
         .flatMap(
@@ -114,7 +117,10 @@ final class Copies {
                 : " plus the files of " + Words.count(uncounted, "set") + " not yet counted");
   }
 
-  /** How many copies are missing, what one more failure would do, and how long that lasts. */
+  /**
+   * Describes how many sets are degraded, the impact of one more failure, and the progress of
+   * backfill.
+   */
   Optional<String> missing() {
     if (fewer.isEmpty()) {
       return Optional.empty();
@@ -174,7 +180,9 @@ final class Copies {
         .anyMatch(s -> !s.drains() && !set.storesBlocks(s.record().node()));
   }
 
-  /** Until all copies are there, as fast as those are made that are on their way. */
+  /**
+   * Estimates the time until all replicas are complete, from the speed of the running backfills.
+   */
   private Optional<Duration> left() {
     long longest = 0;
     long whole = 0;
@@ -198,7 +206,7 @@ final class Copies {
             Duration.ofSeconds(longest + Math.ceilDiv(waiting, atOnce) * (whole / known)));
   }
 
-  /** Sets of two replicas that lack their third vote. */
+  /** Warns about two-replica sets that have no witness online. */
   Optional<String> withoutWitness() {
     long sets = view.sets().stream().filter(view::lacksWitness).count();
     return sets == 0
@@ -214,7 +222,7 @@ final class Copies {
                                 + " troupe.osd.replace-after")));
   }
 
-  /** Copies that one failure takes together. */
+  /** Warns about replicas that share a host or zone. */
   Optional<String> crowded() {
     long hosts =
         view.sets().stream().filter(s -> shares(view, s.keepers(), ServiceRecord::host)).count();

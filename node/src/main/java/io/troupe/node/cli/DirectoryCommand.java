@@ -6,7 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code troupe directory}: which nodes keep the cluster's directory. */
+/** {@code troupe directory}: shows and changes the members of the DIR. */
 @Command(
     name = "directory",
     description = "Show and change the members of the DIR, the registry of nodes and volumes.",
@@ -22,7 +22,7 @@ final class DirectoryCommand implements Runnable {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  /** The shared options, for a verb below this one. */
+  /** Returns the common options for a subcommand of this command. */
   static CommonOptions of(@Nullable DirectoryCommand directory) {
     return TroupeCommand.of(directory == null ? null : directory.parent);
   }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Who keeps the directory, and who could: nodes with role dir that wait to be taken in. */
+/** A table of the DIR's members, and of the nodes with role dir that wait to become members. */
 record DirectoryTable(DirectoryView view, KeptBy keptBy) {
   static DirectoryTable of(Outside troupe) throws InterruptedException {
     KeepersStatus told = troupe.ask(troupe.admin()::keepers);
@@ -35,7 +35,7 @@ record DirectoryTable(DirectoryView view, KeptBy keptBy) {
         "waiting", waiting().stream().map(NodeId::toString).toList());
   }
 
-  /** One line a node. */
+  /** Formats the table with one line per node. */
   String text() {
     List<String> lines = new ArrayList<>();
     lines.add(line("NODE", "STATUS", "ADDRESS", "ROLE", "HAS"));

@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code troupe doctor}: is this machine fit to run and mount? */
+/** {@code troupe doctor}: checks that this machine can run a node and mount volumes. */
 @Command(
     name = "doctor",
     description =

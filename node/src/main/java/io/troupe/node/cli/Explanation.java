@@ -17,13 +17,16 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one line that tells people why a command could not be carried out: the cause behind what was
- * thrown, and what to do. The one place where a failure becomes that.
+ * Turns a command's exception into a one-line message with the root cause and the remedy. All
+ * subcommands report failures through this class.
  */
 final class Explanation {
   private Explanation() {}
 
-  /** Empty for what nobody has expected: a defect, whose stack trace is worth more than a line. */
+  /**
+   * Returns the message, or empty for an unexpected exception, which is a bug and needs its stack
+   * trace.
+   */
   static Optional<String> of(Throwable failure) {
     return Optional.ofNullable(
             switch (failure) {
@@ -49,7 +52,7 @@ final class Explanation {
     return text.strip().replaceAll("\\s*\\R\\s*", "; ");
   }
 
-  /** Where the detail is a path it says what the failure is about, and not why. */
+  /** Appends the errno's text if the detail is a path, because a path does not state the cause. */
   private static String ofCall(FsException f) {
     String detail = f.detail();
     if (detail.isEmpty()) {
@@ -68,7 +71,9 @@ final class Explanation {
     return e.getCause() == null ? null : of(e.getCause()).orElse(null);
   }
 
-  /** A message of ours, and the cause where it is not in there. */
+  /**
+   * Returns the exception's message, followed by that of its cause unless it already contains it.
+   */
   private static @Nullable String with(RuntimeException e) {
     Throwable cause = e.getCause();
     String own = e.getMessage();

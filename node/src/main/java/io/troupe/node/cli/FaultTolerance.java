@@ -15,7 +15,10 @@ import java.util.Optional;
 final class FaultTolerance {
   private FaultTolerance() {}
 
-  /** One line. Data, metadata and the DIR each need a majority, so the smallest group decides. */
+  /**
+   * Returns a one-line summary. Data, metadata and the DIR each need a majority, so the smallest
+   * group decides.
+   */
   static String of(VolumeRecord volume, DirectoryView view) {
     int data = volume.policy().replicas();
     int metadata = volume.partitions().getFirst().members().size();
@@ -65,7 +68,7 @@ final class FaultTolerance {
             remedy -> "without a witness, 2 replicas are unavailable if either is lost: " + remedy);
   }
 
-  /** What keeps the DIR from assigning witnesses. */
+  /** Returns what the operator must do before the DIR can assign witnesses, if anything. */
   static Optional<String> witnessRemedy(DirectoryView view) {
     if (view.online(Role.OSD).stream().filter(s -> !s.drains()).count() < 3) {
       return Optional.of("start a third node with role osd");

@@ -5,14 +5,14 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * In which sets of OSDs a node has all content again, by what their masters tell each second. Once
- * is enough: whoever is a little slower than the others lacks something each time that clients
- * sync.
+ * Tracks in which replica sets a node has completed backfill, from the reports that their masters
+ * send each second. One report of completion suffices, because a slightly slower replica lags
+ * whenever clients sync.
  */
 final class FilledSets {
   /**
-   * So many looks do not count: a master looks every 5 s at who was away, and until it has told
-   * what it found it may tell how the node was before.
+   * The number of initial polls to ignore. A master checks members that were offline every 5 s, and
+   * may report a node's old state until then.
    */
   static final int UNCERTAIN = 8;
 
@@ -20,15 +20,15 @@ final class FilledSets {
   private int looks;
 
   /**
-   * To be asked once a second.
+   * Records one poll. Call it once per second.
    *
-   * @param kept those of which the node keeps a copy, or is to
-   * @param whole those in which it has everything now; one without a master is not among them
-   * @return in how many it still lacks content; empty while that is uncertain
+   * @param kept the sets of which the node has, or is assigned, a replica
+   * @param whole the sets in which its replica is complete now, excluding sets without a master
+   * @return the number of sets that still need backfill, or empty while that is unknown
    */
   OptionalLong lacking(Set<Integer> kept, Set<Integer> whole) {
     boolean counts = ++looks > UNCERTAIN;
-    filled.retainAll(kept); // what it is given anew it has to get anew
+    filled.retainAll(kept); // a reassigned set needs another backfill
     if (counts) {
       filled.addAll(whole);
     }

@@ -8,21 +8,24 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Shows how far something is that the cluster does by itself, until it is done. To end that changes
- * nothing.
+ * Polls and prints the progress of a cluster operation until it is done. Interrupting the poller
+ * does not affect the operation.
  */
 final class Following {
   private static final long LOOK_MILLIS = 500;
 
-  /** While members change, who could tell may be about to change, too. */
+  /**
+   * How long transient errors are retried. A membership change can replace the master that reports
+   * progress.
+   */
   private static final Duration SILENCE = Duration.ofSeconds(30);
 
   private Following() {}
 
-  /** How far it is, for people. */
+  /** The progress as display text, and whether the operation is done. */
   record Progress(String text, boolean isDone) {}
 
-  /** Asks the cluster. */
+  /** Fetches the progress from the cluster. */
   interface Look {
     Progress look() throws InterruptedException;
   }

@@ -8,20 +8,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node that runs until somebody ends the process, unmounts its last volume or it fails by itself.
- * SIGTERM and Ctrl-C stop it cleanly: the JVM's shutdown waits until it is closed.
+ * A node that runs until the process is signalled, its last volume is unmounted, or it fails.
+ * SIGTERM and Ctrl-C stop it cleanly: a shutdown hook waits until it is closed.
  */
 final class Foreground implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Foreground.class);
 
-  /** Longer than the slowest orderly stop; after it the process ends all the same. */
+  /** Exceeds the slowest clean shutdown. After this time the process exits anyway. */
   private static final long STOP_SECONDS = 40;
 
   private final NodeRuntime runtime;
   private final CountDownLatch signalled = new CountDownLatch(1);
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /** Why it ended by itself; empty while it has not. */
+  /** The reason why the node failed, or empty if it has not. */
   private volatile String failure = "";
 
   private final Thread hook = Thread.ofPlatform().name("stop").unstarted(this::stop);
@@ -42,9 +42,9 @@ final class Foreground implements AutoCloseable {
   }
 
   /**
-   * Waits until the node is to be closed. An interrupt asks for that, as SIGTERM does.
+   * Waits until the node should be closed. An interrupt has the same effect as SIGTERM.
    *
-   * @throws CommandFailure with the reason, if it failed
+   * @throws CommandFailure with the reason, if the node failed
    */
   void awaitEnd() {
     try {
@@ -61,7 +61,7 @@ final class Foreground implements AutoCloseable {
     if (why.isPresent()) {
       failure = why.get();
       LOG.error("node={} event=ends cause=\"{}\"", runtime.node(), failure);
-      // What has failed may keep it from stopping in order.
+      // The failure may prevent a clean shutdown.
       Thread.ofPlatform().daemon().name("end").start(this::haltUnlessClosed);
     }
     signalled.countDown();

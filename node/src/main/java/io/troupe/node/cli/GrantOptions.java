@@ -13,7 +13,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** What {@code troupe client create} is told that a key allows. */
+/** The options of {@code troupe client create} that restrict the key. */
 final class GrantOptions {
 
   enum Mode {
@@ -75,7 +75,10 @@ final class GrantOptions {
     }
   }
 
-  /** Empty for one that is trusted. A directory is made a tree for it. */
+  /**
+   * Returns the restriction, or empty for a trusted key. A directory given with {@code --volume}
+   * becomes the root of a subtree.
+   */
   Optional<Grant> grant(Supplier<Outside> cluster) throws InterruptedException {
     Optional<Grant.Users> who = users();
     if (isTrusted && (volume != null || rights == Mode.RO || who.isPresent())) {
@@ -120,7 +123,10 @@ final class GrantOptions {
     }
   }
 
-  /** Of that volume, or of all. */
+  /**
+   * Backfills the parent directory of files created by earlier versions, in the given volume or in
+   * all volumes. A gate needs it to check a mapped user's permissions.
+   */
   private static void noteDirectories(Outside troupe, Optional<VolumeId> only)
       throws InterruptedException {
     for (VolumeRecord v : troupe.ask(troupe.client()::volumes)) {

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code troupe info PATH}: what Troupe knows of a file under a mount. */
+/** {@code troupe info PATH}: shows the metadata and layout of a file in a mounted volume. */
 @Command(
     name = "info",
     description = "Show a file's inode, size, striping and replicas, and the OSD of each object.",
@@ -48,7 +48,7 @@ final class InfoCommand implements Callable<Integer> {
             .orElseThrow(() -> new CommandFailure(path + " is not in a mounted Troupe volume"));
     UserDefinedFileAttributeView view =
         Files.getFileAttributeView(real, UserDefinedFileAttributeView.class);
-    // It may be longer when it is asked for again.
+    // The value may grow between the size query and the read.
     ByteBuffer text = ByteBuffer.allocate(2 * view.size(ATTRIBUTE));
     view.read(ATTRIBUTE, text);
     System.out.println("path       " + real);
@@ -57,7 +57,7 @@ final class InfoCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** The first name that it has. */
+  /** Returns the first path found that has the given inode. */
   private static Path find(Path below, long inode) throws IOException {
     try (Stream<Path> all = Files.walk(below)) {
       for (Path p : (Iterable<Path>) all::iterator) {

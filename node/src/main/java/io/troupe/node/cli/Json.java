@@ -12,7 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** What {@code --json} prints. */
+/** Renders the output of {@code --json}. */
 final class Json {
   private Json() {}
 

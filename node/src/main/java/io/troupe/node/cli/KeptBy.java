@@ -9,16 +9,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Who keeps a partition, or the directory: the catalog's word, and that of the master if there is
- * one.
+ * The membership of a partition or of the DIR, combining the catalog's record with the master's
+ * report, if there is a master.
  *
- * @param members those who keep it, those who are being filled, and those who are wanted
+ * @param members current members, members that are catching up, and desired members
  */
 record KeptBy(Optional<NodeId> master, List<MemberStatus> members, boolean settled) {
 
   /**
-   * @param told what the master says of the members; empty without a log, or without a master: then
-   *     nobody knows how far they are
+   * Combines a group's record with its master's report.
+   *
+   * @param told the members' progress according to the master; empty if the group has no log or no
+   *     master
    */
   static KeptBy of(PartitionRecord record, Optional<NodeId> master, List<MemberStatus> told) {
     List<MemberStatus> members = new ArrayList<>(told);
@@ -38,7 +40,7 @@ record KeptBy(Optional<NodeId> master, List<MemberStatus> members, boolean settl
         record.isSettled());
   }
 
-  /** Whether those keep it who are wanted, and one of them serves. */
+  /** Whether the group has the desired members and a master. */
   boolean isComplete() {
     return settled && master.isPresent() && members.stream().allMatch(MemberStatus::votes);
   }

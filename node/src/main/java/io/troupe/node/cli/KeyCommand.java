@@ -6,7 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code troupe key}: who is let in. */
+/** {@code troupe key}: lists and revokes keys. */
 @Command(
     name = "key",
     description = "List and revoke the keys of a secured cluster.",
@@ -16,7 +16,7 @@ final class KeyCommand implements Runnable {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  /** The shared options, for a verb below this one. */
+  /** Returns the common options for a subcommand of this command. */
   static CommonOptions of(@Nullable KeyCommand key) {
     return TroupeCommand.of(key == null ? null : key.parent);
   }

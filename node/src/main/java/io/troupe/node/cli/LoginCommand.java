@@ -81,7 +81,7 @@ final class LoginCommand implements Callable<Integer> {
     Key key = OfficeWords.key(pair, said.getFirst());
     requireFree(file);
     if (Files.exists(file.path()) && Files.size(file.path()) == 0) {
-      Files.delete(file.path()); // its mode would stay
+      Files.delete(file.path()); // overwriting would keep its permissions
     }
     file.write(key);
 
@@ -111,7 +111,10 @@ final class LoginCommand implements Callable<Integer> {
     return note.resolveSibling(String.valueOf(note.getFileName()).replaceFirst("\\.conf$", ".pem"));
   }
 
-  /** Before a password is asked for, and again behind that. */
+  /**
+   * Checks that the key may be written to this file. Called before the password prompt, and again
+   * before writing.
+   */
   private static void requireFree(KeyFile file) throws IOException {
     if (!Files.isWritable(file.path().resolveSibling("."))) {
       throw new CommandFailure("cannot create " + file.path() + "; choose another file with --out");
@@ -124,7 +127,7 @@ final class LoginCommand implements Callable<Integer> {
     }
   }
 
-  /** Or empty, as mktemp leaves it. */
+  /** Whether the file contains a login key, or is empty as mktemp leaves it. */
   private static boolean isOfLogin(KeyFile file) {
     try {
       return (Files.isRegularFile(file.path()) && Files.size(file.path()) == 0)
@@ -134,7 +137,10 @@ final class LoginCommand implements Callable<Integer> {
     }
   }
 
-  /** Not where verbs find another kind of key, as that of a node which this user runs. */
+  /**
+   * Makes this key the default for the node. Returns false if subcommands already find another kind
+   * of key, such as that of a node that this user runs.
+   */
   private static boolean pointTo(KeyFile file, Path note, Config found) throws IOException {
     if (KeyFile.of(found).filter(former -> !isOfLogin(former)).isPresent()) {
       return false;

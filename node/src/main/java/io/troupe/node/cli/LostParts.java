@@ -9,13 +9,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** What it means for people that a part of a node's store is lost: its keys tell them nothing. */
+/**
+ * Translates the lost key ranges of a node's store into consequences that an operator understands.
+ */
 final class LostParts {
   private static final byte[] DIRECTORY = DirectoryStore.KEY.getBytes(UTF_8);
 
   private LostParts() {}
 
-  /** Each meaning once. */
+  /** Returns the distinct consequences of these losses. */
   static List<String> meaning(List<Loss> losses) {
     return losses.stream().flatMap(loss -> meaning(loss).stream()).distinct().toList();
   }

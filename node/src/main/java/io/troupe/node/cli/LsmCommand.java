@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code troupe lsm}: looks after the directory of a store that no process has open. */
+/** {@code troupe lsm}: inspects and repairs a store that no process has open. */
 @Command(
     name = "lsm",
     description = "Inspect and repair the LSM store of a stopped node.",
@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 final class LsmCommand implements Runnable {
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  /** The directory that each of the verbs takes. */
+  /** The directory argument of every subcommand. */
   static final class Directory {
     @Parameters(
         paramLabel = "DIR",
@@ -32,7 +32,10 @@ final class LsmCommand implements Runnable {
     Path path = Path.of("");
   }
 
-  /** Who names a node's data directory means the store in it, and not that it has lost one. */
+  /**
+   * Resolves a node's data directory to the store inside it, so that it is not mistaken for a store
+   * that lost its files.
+   */
   static final class StoreConverter implements ITypeConverter<Path> {
     @Override
     public Path convert(String text) {

@@ -79,7 +79,7 @@ final class LsmDumpCommand implements Callable<Integer> {
     }
   }
 
-  /** As text where all of it can be printed and does not look hexadecimal, else in hex. */
+  /** Formats bytes as text if all are printable and do not look like hex, and as hex otherwise. */
   private static String text(byte[] bytes) {
     for (byte b : bytes) {
       if (b <= ' ' || b > '~') {

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
             + " a crash. Exit status 1 if the store is damaged.",
     mixinStandardHelpOptions = true)
 final class LsmVerifyCommand implements Callable<Integer> {
-  /** Says which node the store belongs to; the engine does not know it. */
+  /** The file that identifies the store's node. The engine reports it as unknown. */
   private static final String OWNER = "owner";
 
   @Mixin private LsmCommand.Directory directory = new LsmCommand.Directory();

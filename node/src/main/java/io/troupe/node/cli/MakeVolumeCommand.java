@@ -139,7 +139,7 @@ final class MakeVolumeCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** What was made, so that nobody takes copies of the metadata for copies of the content. */
+  /** Describes the new volume, distinguishing metadata replicas from data replicas. */
   static String made(VolumeRecord v) {
     return "volume %s  object size %s, width %d, %s of content, metadata in %s on %s"
         .formatted(
@@ -161,7 +161,7 @@ final class MakeVolumeCommand implements Callable<Integer> {
     }
   }
 
-  /** As the configuration has it. */
+  /** Accepts the same values as the configuration. */
   static final class DurabilityConverter implements ITypeConverter<MetadataDurability> {
     @Override
     public MetadataDurability convert(String text) {
@@ -173,7 +173,7 @@ final class MakeVolumeCommand implements Callable<Integer> {
     }
   }
 
-  /** As chmod(1) has them, of digits. */
+  /** Parses an octal mode, as chmod(1) does. */
   static final class ModeConverter implements ITypeConverter<Integer> {
     @Override
     public Integer convert(String text) {

@@ -289,7 +289,10 @@ final class MountCommand implements Callable<Integer> {
     }
   }
 
-  /** The same words, to the version that is installed then. */
+  /**
+   * Returns this process's command line for a takeover, which runs the version installed at that
+   * time.
+   */
   private List<String> command() throws IOException {
     String launcher = System.getenv("TROUPE_LAUNCHER");
     if (launcher == null) {

@@ -20,7 +20,7 @@ record MountOption(String volume, Path directory) {
     }
   }
 
-  /** To be said before it is mounted, since nobody sees it afterwards. */
+  /** Warns if the mount would hide files. Call it before mounting, while they are still visible. */
   static void tellWhatIsHidden(Path directory) {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       if (files.iterator().hasNext()) {
@@ -29,7 +29,7 @@ record MountOption(String volume, Path directory) {
             directory);
       }
     } catch (IOException e) {
-      // Whoever mounts says what is wrong with it.
+      // The mount attempt reports an unusable directory.
     }
   }
 }

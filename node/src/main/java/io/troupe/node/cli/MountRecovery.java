@@ -35,7 +35,10 @@ import org.slf4j.LoggerFactory;
 final class MountRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(MountRecovery.class);
 
-  /** For a new process to start and connect; a busy machine has needed over a minute. */
+  /**
+   * The time that a new process may take to start and connect. A busy machine can need over a
+   * minute.
+   */
   static final Duration START_LIMIT = Duration.ofMinutes(2);
 
   private static final String SETTINGS_VARIABLE = "TROUPE_SAVED_SETTINGS";
@@ -84,7 +87,7 @@ final class MountRecovery {
   /**
    * Saves the settings. Call it before the volume is mounted.
    *
-   * @param nodes as {@code --node}
+   * @param nodes the value of {@code --node}
    */
   static Successor save(
       MountSubtree mount,

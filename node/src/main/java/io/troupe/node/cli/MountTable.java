@@ -14,7 +14,7 @@ record MountTable(List<Mount> mounts) {
   /**
    * One mounted volume.
    *
-   * @param source {@code troupe:VOLUME}, or {@code HOST[:PORT]/VOLUME} as mount(8) was told
+   * @param source {@code troupe:VOLUME}, or {@code HOST[:PORT]/VOLUME} as passed to mount(8)
    */
   record Mount(String source, Path directory) {
     String volume() {
@@ -42,14 +42,14 @@ record MountTable(List<Mount> mounts) {
     return mounts.stream().filter(m -> m.directory().equals(directory)).findFirst();
   }
 
-  /** The mount that a path lies in: of nested ones the innermost. */
+  /** Returns the innermost mount that contains a path. */
   Optional<Mount> holding(Path path) {
     return mounts.stream()
         .filter(m -> path.startsWith(m.directory()))
         .max(Comparator.comparingInt(m -> m.directory().getNameCount()));
   }
 
-  /** Space, tab, newline and backslash stand as octal escapes; the rest is UTF-8. */
+  /** Decodes a UTF-8 field in which space, tab, newline and backslash are octal escapes. */
   private static String unescape(String field) {
     byte[] out = new byte[field.length()];
     int n = 0;

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A path of this machine that lies in a mounted volume. */
+/** A local path inside a mounted volume. */
 record MountedPath(Path real, MountTable.Mount mount) {
   static MountedPath of(Path path) throws IOException {
     Path real = path.toRealPath();
@@ -17,12 +17,15 @@ record MountedPath(Path real, MountTable.Mount mount) {
             .orElseThrow(() -> new CommandFailure(path + " is not in a mounted Troupe volume")));
   }
 
-  /** From the root of the volume. */
+  /** Returns the path from the volume's root. */
   String inVolume() {
     return "/" + mount.directory().relativize(real);
   }
 
-  /** As the cluster has it: a mount may show a part of a volume, or that of another cluster. */
+  /**
+   * Fetches the attributes from the cluster and checks that the inode matches. The mount may show
+   * only a subtree, or a volume of another cluster.
+   */
   Attributes in(Outside troupe, TroupeVolume volume) throws IOException, InterruptedException {
     Object inode = Files.getAttribute(real, "unix:ino");
     Attributes known = troupe.await(volume.stat(inVolume()));

@@ -6,7 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code troupe osd}: who keeps the content of files. */
+/** {@code troupe osd}: lists, drains and removes OSDs. */
 @Command(
     name = "osd",
     description = "List, drain and remove OSDs.",
@@ -21,7 +21,7 @@ final class OsdCommand implements Runnable {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  /** The shared options, for a verb below this one. */
+  /** Returns the common options for a subcommand of this command. */
   static CommonOptions of(@Nullable OsdCommand osd) {
     return TroupeCommand.of(osd == null ? null : osd.parent);
   }

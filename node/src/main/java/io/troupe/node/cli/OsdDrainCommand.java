@@ -17,7 +17,10 @@ import picocli.CommandLine.Command;
             + " replica set after another.",
     mixinStandardHelpOptions = true)
 final class OsdDrainCommand extends OsdLeavingCommand {
-  /** An OSD counts its files within some seconds, if its version does. */
+  /**
+   * How long to wait for the OSD's file count. It takes a few seconds, but older versions never
+   * report it.
+   */
   private static final Duration COUNTING = Duration.ofSeconds(40);
 
   private long begunAt;
@@ -42,7 +45,7 @@ final class OsdDrainCommand extends OsdLeavingCommand {
             : System.nanoTime() - begunAt > COUNTING.toNanos());
   }
 
-  /** Whether none of its files is about to go. */
+  /** Whether no further files will be migrated off the OSD. */
   static boolean isAtRest(ServiceRecord osd) {
     return osd.onlyHere().filter(bytes -> bytes == 0).isPresent()
         || osd.stays().isPresent()
@@ -64,7 +67,7 @@ final class OsdDrainCommand extends OsdLeavingCommand {
     return "OSD " + now.node() + " is empty: stop it, then run troupe osd remove";
   }
 
-  /** What is still to be done by hand before its node may be stopped. */
+  /** Returns what the operator must still do before stopping the node, if anything. */
   static Optional<String> leftOver(OsdLeaving now) {
     Optional<Long> bytes = now.osd().flatMap(ServiceRecord::onlyHere);
     if (bytes.filter(b -> b == 0).isPresent()) {
@@ -85,7 +88,7 @@ final class OsdDrainCommand extends OsdLeavingCommand {
         "OSD %s is not empty: %s remain on it: %s".formatted(now.node(), files, why));
   }
 
-  /** Those that it still has alone, as far as it has counted them. */
+  /** Describes the unreplicated files left on the OSD, if it has counted them. */
   private static Optional<String> files(OsdLeaving now) {
     return now.osd()
         .filter(osd -> osd.onlyHere().filter(bytes -> bytes > 0).isPresent())

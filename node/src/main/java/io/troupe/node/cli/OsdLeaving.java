@@ -15,21 +15,22 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * How far the sets of an OSD that is to go have got others in its place, and for what they wait.
+ * The progress of replacing a drained or removed OSD in its replica sets, and what the sets are
+ * waiting for.
  *
- * @param told by those who serve sets
+ * @param told the reports of the sets' masters
  */
 record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
   List<OsdSet> left() {
     return view.setsOf(node);
   }
 
-  /** What it tells of itself. */
+  /** Returns the OSD's registration at the DIR. */
   Optional<ServiceRecord> osd() {
     return view.service(node).map(ServiceStatus::record);
   }
 
-  /** Whether no set needs it any more. */
+  /** Whether the OSD has left all replica sets. */
   boolean isDone() {
     return left().isEmpty();
   }
@@ -87,7 +88,7 @@ record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
         : "no other OSD has enough free space: add an OSD";
   }
 
-  /** Who comes into a set, and how much of it that one has. */
+  /** Describes the OSD that is joining a set, and its progress. */
   private String copied(OsdSet set) {
     List<MemberStatus> members =
         told.stream()

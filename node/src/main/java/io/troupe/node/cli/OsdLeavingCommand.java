@@ -13,8 +13,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
 /**
- * What the verbs have in common by which an OSD goes: the cluster notes it and gives the OSD's
- * places in sets to others; the command waits and shows how far it is. To end it changes nothing.
+ * Base class of subcommands that drain or remove an OSD. The cluster records the request and
+ * replaces the OSD in its replica sets; the command only waits and prints progress, so interrupting
+ * it cancels nothing.
  */
 abstract class OsdLeavingCommand implements Callable<Integer> {
   @ParentCommand private @Nullable OsdCommand parent;
@@ -33,23 +34,22 @@ abstract class OsdLeavingCommand implements Callable<Integer> {
   @Option(names = "--json", description = "print progress as one JSON object per line")
   private boolean json;
 
-  /** Whom the name stands for. */
+  /** Resolves the node named on the command line. */
   abstract NodeId node(DirectoryView view, String called);
 
-  /** Has the cluster note it; throws where that is not to be. */
+  /** Submits the request to the cluster, or throws if it is not allowed. */
   abstract void begin(Outside troupe, DirectoryView view, NodeId node) throws InterruptedException;
 
-  /** Whether that is all, as far as can be seen. */
+  /** Whether the status shows no remaining work. */
   boolean isDone(OsdLeaving now) {
     return now.isDone();
   }
 
-  /** How far it is. */
   String text(OsdLeaving now) {
     return now.text();
   }
 
-  /** What is to be said in the end; throws where something is left to be done by hand. */
+  /** Returns the final message, or throws if the operator must still act. */
   abstract String end(OsdLeaving now);
 
   @Override

@@ -20,10 +20,10 @@ import picocli.CommandLine.Command;
             + " recreated on other OSDs immediately. Refuses if data would be lost.",
     mixinStandardHelpOptions = true)
 final class OsdRemoveCommand extends OsdLeavingCommand {
-  /** More than a node is silent before it counts as offline. */
+  /** Exceeds the time after which a silent node counts as offline. */
   private static final Duration SILENCE = Duration.ofSeconds(8);
 
-  /** Who takes a set over from one that has died first looks through its last writes. */
+  /** Allows for a set's new master to check the last writes of the failed master. */
   private static final Duration TAKE_OVER = Duration.ofSeconds(30);
 
   @Override
@@ -42,7 +42,9 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
     troupe.ask(() -> troupe.client().giveUpNode(node));
   }
 
-  /** Who has just been stopped, or has died, is told apart from who runs only after a while. */
+  /**
+   * Waits for the node to go offline, because the DIR notices a stop or crash only after a delay.
+   */
   private static DirectoryView whenStopped(Outside troupe, DirectoryView view, NodeId node)
       throws InterruptedException {
     DirectoryView now = view;
@@ -54,7 +56,7 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
     return now;
   }
 
-  /** What the masters tell, when there is no reason to wait for more. */
+  /** Returns the masters' reports once failover has finished or timed out. */
   private static List<PartitionStatus> whenTakenOver(
       Outside troupe, DirectoryView view, NodeId node) throws InterruptedException {
     long begun = System.nanoTime();
@@ -66,7 +68,10 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
     return told;
   }
 
-  /** It is away, and others of its sets can go on, but have not told yet that they have all. */
+  /**
+   * Whether the OSD is offline and its sets have a quorum, but have not yet reported another
+   * complete replica.
+   */
   static boolean isBeingTakenOver(DirectoryView view, List<PartitionStatus> told, NodeId node) {
     return view.service(node).filter(s -> !s.online() && !s.record().isGivenUp()).isPresent()
         && Copies.of(view, told).waitingFor(node) == 0
@@ -78,11 +83,11 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
     return "OSD " + now.node() + " is removed";
   }
 
-  /** Why it has to stay, and what to do. */
+  /** Returns why the OSD cannot be removed and what to do, or empty if it can. */
   static Optional<String> keeps(DirectoryView view, List<PartitionStatus> told, NodeId node) {
     ServiceStatus status = view.service(node).orElseThrow();
     if (status.record().isGivenUp()) {
-      return Optional.empty(); // once more, to see how far it is
+      return Optional.empty(); // a repeated command shows the progress
     }
     if (!status.record().has(Role.OSD)) {
       return Optional.of("the node has no role osd");
@@ -126,19 +131,22 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
                 .formatted(Words.count(needed, "replica set"), node));
   }
 
-  /** Who asks once more for the old one by its address is not to drain the new one. */
+  /**
+   * Detects a reused address, so that repeating the command for the old OSD does not lead the
+   * operator to drain its replacement.
+   */
   private static boolean cameAfterAnother(DirectoryView view, ServiceStatus status) {
     return view.services().stream()
         .map(ServiceStatus::record)
         .anyMatch(r -> r.isGivenUp() && r.address().equals(status.record().address()));
   }
 
-  /** Sets of which no other OSD is known to have everything. */
+  /** Counts the sets of which no other OSD is known to have a complete replica. */
   private static long needing(DirectoryView view, List<PartitionStatus> told, NodeId node) {
     return view.setsOf(node).stream().filter(s -> !isWholeWithout(s, told, node)).count();
   }
 
-  /** Another one serves, and has all of it. */
+  /** Whether the set has both a master and a complete replica on OSDs other than the given one. */
   private static boolean isWholeWithout(OsdSet set, List<PartitionStatus> told, NodeId node) {
     return told.stream()
         .filter(p -> OsdSet.ofLog(p.partition()) == set.number() && !p.master().equals(node))

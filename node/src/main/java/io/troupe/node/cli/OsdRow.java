@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * An OSD, and what it has to do.
+ * A row of {@code troupe osd list}.
  *
- * @param sets of OSDs that it is a member of, or will be
- * @param witnessOf in how many of them it is a witness
- * @param serves of how many of them it is master
- * @param keepsMetadata its node does: then it cannot be stopped, though it has no content
+ * @param sets the number of replica sets that the OSD belongs to or is joining
+ * @param witnessOf the number of sets in which it is the witness
+ * @param serves the number of sets of which it is master
+ * @param keepsMetadata whether its node stores metadata, and so is needed even without file data
  */
 record OsdRow(ServiceStatus status, long sets, long witnessOf, long serves, boolean keepsMetadata) {
   private static final String FORMAT = "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %-10s %s%n";
@@ -54,7 +54,10 @@ record OsdRow(ServiceStatus status, long sets, long witnessOf, long serves, bool
         keepsMetadata(view, status.record()));
   }
 
-  /** Of a volume, or the directory: one that has no log of its own names nobody who keeps it. */
+  /**
+   * Whether the node stores a partition or the DIR. An unreplicated DIR has no member list, so the
+   * node's role decides.
+   */
   static boolean keepsMetadata(DirectoryView view, ServiceRecord node) {
     return view.keepers()
             .map(k -> k.keepers().contains(node.node()))
@@ -68,12 +71,15 @@ record OsdRow(ServiceStatus status, long sets, long witnessOf, long serves, bool
     return status.record();
   }
 
-  /** Whether nobody would miss its content. */
+  /** Whether the OSD holds no data that is still needed. */
   boolean isEmpty() {
     return sets == 0 && osd().onlyHere().filter(bytes -> bytes == 0).isPresent();
   }
 
-  /** What it has told last counts; a version that told nothing has some where there are any. */
+  /**
+   * Uses the OSD's last report. For a version that reports nothing, assumes unreplicated files if
+   * any volume is unreplicated.
+   */
   static boolean mayHaveOnlyCopies(DirectoryView view, ServiceRecord osd) {
     return osd.has(Role.OSD)
         && osd.onlyHere()
@@ -91,7 +97,10 @@ record OsdRow(ServiceStatus status, long sets, long witnessOf, long serves, bool
     return "online";
   }
 
-  /** What is small takes no block of its own, and is not counted. */
+  /**
+   * Formats the size. The value 1 means only small files, which occupy no blocks and are not
+   * counted.
+   */
   static String show(long onlyHereBytes) {
     return onlyHereBytes == 1 ? "little" : ByteSize.show(onlyHereBytes);
   }

@@ -44,12 +44,12 @@ final class Outside implements AutoCloseable {
     return admin;
   }
 
-  /** Only after {@link #connect}. */
+  /** Returns the full client, which exists only after {@link #connect}. */
   TroupeClient client() {
     return client.orElseThrow();
   }
 
-  /** Waits for an answer; throws what it failed with. */
+  /** Waits for a reply, and rethrows its failure. */
   <T> T await(CompletionStage<T> stage) throws InterruptedException {
     try {
       return await(stage, LIMIT_SECONDS);
@@ -60,8 +60,8 @@ final class Outside implements AutoCloseable {
   }
 
   /**
-   * As {@link #await(CompletionStage)} for what may be asked twice: whoever was asked may have gone
-   * with the question.
+   * Like {@link #await(CompletionStage)}, but resends an idempotent request, because the recipient
+   * may have failed before replying.
    */
   <T> T ask(Supplier<CompletionStage<T>> question) throws InterruptedException {
     for (long waited = ATTEMPT_SECONDS; ; waited += ATTEMPT_SECONDS) {

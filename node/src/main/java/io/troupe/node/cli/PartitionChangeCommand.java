@@ -30,7 +30,7 @@ abstract class PartitionChangeCommand extends ChangeCommand {
     return PartitionCommand.of(parent);
   }
 
-  /** What it is about; {@link #wish} may say more. */
+  /** Returns the partitions to change. {@link #wish} may extend the list. */
   List<PartitionName> concerned() {
     return List.of(new PartitionName(partition.volume(), partition.number()));
   }
@@ -143,7 +143,10 @@ abstract class PartitionChangeCommand extends ChangeCommand {
       return Wish.replace(view, old, by);
     }
 
-    /** A node that is lost is lost to all of them. */
+    /**
+     * Returns all partitions of the volume that the node belongs to, because each needs the lost
+     * node replaced.
+     */
     private List<PartitionName> keptBy(NodeId node, DirectoryView view) {
       String name = named().volume();
       VolumeRecord volume =

@@ -6,7 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code troupe partition}: who keeps the metadata of volumes. */
+/** {@code troupe partition}: shows and changes which MRCs store a volume's metadata. */
 @Command(
     name = "partition",
     description = "Show and change which MRCs store each volume's metadata.",
@@ -22,7 +22,7 @@ final class PartitionCommand implements Runnable {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  /** The shared options, for a verb below this one. */
+  /** Returns the common options for a subcommand of this command. */
   static CommonOptions of(@Nullable PartitionCommand partition) {
     return TroupeCommand.of(partition == null ? null : partition.parent);
   }

@@ -11,8 +11,9 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * A partition as people write it: {@code VOLUME/NUMBER}, or {@code VOLUME} for the first one, or
- * all where a command is about a node.
+ * A partition on the command line: {@code VOLUME/NUMBER}, or {@code VOLUME} for the first
+ * partition. When a node is replaced, {@code VOLUME} means all of the volume's partitions on that
+ * node.
  */
 record PartitionName(String volume, int number, boolean isNumbered) {
   PartitionName(String volume, int number) {
@@ -39,27 +40,31 @@ record PartitionName(String volume, int number, boolean isNumbered) {
   }
 
   /**
-   * A node by its uuid, by the beginning of that, or by its address.
+   * Resolves a node by UUID, UUID prefix or address.
    *
-   * @throws CommandFailure where none or several are called so
+   * @throws CommandFailure unless exactly one node matches
    */
   static NodeId node(DirectoryView view, String text) {
     return one(text, called(view, text));
   }
 
-  /** The same, for one that is to work: who was lost may have had the same address. */
+  /**
+   * Resolves a node, preferring an online one, because a lost node may have had the same address.
+   */
   static NodeId running(DirectoryView view, String text) {
     return preferred(view, text, ServiceStatus::online);
   }
 
-  /** The same, for one that may be lost: who came after it may have its address. */
+  /**
+   * Resolves a node, preferring an offline one, because its replacement may have the same address.
+   */
   static NodeId lost(DirectoryView view, String text) {
     return preferred(view, text, s -> !s.online());
   }
 
   /**
-   * The same, for an OSD that is to go: one that was given up, and still has places in sets, comes
-   * before who runs at its address now. So who asks once more is told of the same one.
+   * Resolves an OSD to remove. Prefers a decommissioned OSD that is still in replica sets to the
+   * node now at its address, so that a repeated command refers to the same OSD.
    */
   static NodeId leaving(DirectoryView view, String text) {
     List<ServiceStatus> left =
@@ -72,8 +77,8 @@ record PartitionName(String volume, int number, boolean isNumbered) {
   }
 
   /**
-   * The same, for a lost node that may be decommissioned already, while its successor has its
-   * address. Of several offline nodes, the one that is still in a group is meant.
+   * Resolves a lost node that may already be decommissioned and whose replacement may have its
+   * address. Among several offline nodes, prefers the one that is still in a group.
    */
   static NodeId replaced(DirectoryView view, String text) {
     List<ServiceStatus> all = all(view, text);
@@ -99,7 +104,10 @@ record PartitionName(String volume, int number, boolean isNumbered) {
     return one(text, better.isEmpty() ? all : better);
   }
 
-  /** Those that were given up only where there is no other: they may still count as members. */
+  /**
+   * Returns the matching nodes. Decommissioned nodes, which may still be members, are returned only
+   * if no other node matches.
+   */
   private static List<ServiceStatus> called(DirectoryView view, String text) {
     List<ServiceStatus> all = all(view, text);
     List<ServiceStatus> kept = all.stream().filter(s -> !s.record().isGivenUp()).toList();

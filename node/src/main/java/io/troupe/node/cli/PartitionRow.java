@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A partition with its members. */
+/** A partition and its members, as shown by {@code troupe partition list}. */
 record PartitionRow(PartitionName name, KeptBy keptBy, DirectoryView view) {
   static final String HEAD =
       "%-24s %-36s  %-7s  %-7s %6s%n".formatted("PARTITION", "NODE", "STATUS", "ROLE", "HAS");
@@ -45,7 +45,7 @@ record PartitionRow(PartitionName name, KeptBy keptBy, DirectoryView view) {
     return row;
   }
 
-  /** One line a member. */
+  /** Formats one line per member. */
   String text() {
     StringBuilder text = new StringBuilder();
     for (MemberStatus m : keptBy.members()) {

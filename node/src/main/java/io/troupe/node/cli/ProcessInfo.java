@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What proc(5) shows of a process. {@link ProcessHandle.Info} truncates long command lines. */
+/**
+ * Reads a process's details from proc(5), because {@link ProcessHandle.Info} truncates long command
+ * lines.
+ */
 record ProcessInfo(Path directory) {
   static ProcessInfo of(ProcessHandle process) {
     return new ProcessInfo(Path.of("/proc", Long.toString(process.pid())));

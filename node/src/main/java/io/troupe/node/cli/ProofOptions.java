@@ -18,9 +18,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** By what {@code troupe login} proves who calls. No secret stands in the command line. */
+/**
+ * The options that select the credential for {@code troupe login}. Secrets never appear on the
+ * command line.
+ */
 final class ProofOptions {
-  /** So that it fits into a word to the office, whatever its characters. */
+  /** Ensures that a secret fits into one field of a CA request, whatever its characters. */
   private static final int MOST_BYTES = 20_000;
 
   @Option(
@@ -45,7 +48,7 @@ final class ProofOptions {
               + " troupe.tls.password-file")
   private @Nullable Path certificate;
 
-  /** The kind of proof, and what goes with it. */
+  /** Returns the credential's type, followed by its fields. */
   List<String> words(String node) throws IOException {
     if (certificate != null) {
       return List.of(LoginDesk.CERTIFICATE);
@@ -55,7 +58,7 @@ final class ProofOptions {
         : List.of(LoginDesk.TOKEN, token(token));
   }
 
-  @SuppressWarnings("SystemConsoleNull") // JDK 25 has none without a terminal, as before 22
+  @SuppressWarnings("SystemConsoleNull") // null without a terminal in JDK 25, as before JDK 22
   private static String password(String subject, String ifEmpty) throws IOException {
     Console console = System.console();
     String password;
@@ -75,7 +78,9 @@ final class ProofOptions {
     return password;
   }
 
-  /** Java has a console only where the output is a terminal, too. */
+  /**
+   * Checks standard input alone. Java provides a console only if standard output is a terminal too.
+   */
   private static boolean isTyped() {
     try {
       return Files.readSymbolicLink(Path.of("/proc/self/fd/0"))
@@ -101,7 +106,7 @@ final class ProofOptions {
     try (InputStream in = Files.newInputStream(Path.of(from))) {
       return text(in.readNBytes(MOST_BYTES + 1), "token").strip();
     } catch (IOException e) {
-      // Neither with the name nor with the cause: it may be the token itself.
+      // Omit the file name and the cause: the user may have passed the token itself.
       throw new CommandFailure("cannot read the file given with --token; use - for standard input");
     }
   }
@@ -113,7 +118,7 @@ final class ProofOptions {
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  /** What is shown in the handshake. */
+  /** Returns the client certificate for the TLS handshake, if one was given. */
   Optional<Key> certificate(Config config) throws IOException {
     if (certificate == null) {
       return Optional.empty();

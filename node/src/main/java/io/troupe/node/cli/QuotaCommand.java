@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code troupe quota}: lists them. */
+/** {@code troupe quota}: lists quotas and their usage. */
 @Command(
     name = "quota",
     description = "List the quotas of volumes, directories, users and groups, with their usage.",
@@ -60,7 +60,7 @@ final class QuotaCommand implements Callable<Integer> {
     }
   }
 
-  /** The shared options, for a verb below this one. */
+  /** Returns the common options for a subcommand of this command. */
   static CommonOptions of(@Nullable QuotaCommand quota) {
     return TroupeCommand.of(quota == null ? null : quota.parent);
   }
@@ -117,7 +117,7 @@ final class QuotaCommand implements Callable<Integer> {
     }
   }
 
-  /** Empty for a directory that was removed. */
+  /** Returns the directory's path, or empty if it was removed. */
   private static Optional<String> pathOf(VolumeFileSystem fs, long directory)
       throws InterruptedException {
     Deque<String> names = new ArrayDeque<>();

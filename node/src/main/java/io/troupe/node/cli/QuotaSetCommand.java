@@ -117,7 +117,7 @@ final class QuotaSetCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** {@code troupe quota} has a {@code --node} of its own, which stands before {@code set}. */
+  /** Falls back to the {@code --node} option of {@code troupe quota}, given before {@code set}. */
   ClusterOptions cluster() {
     return spec.commandLine().getParseResult().hasMatchedOption("--node")
         ? cluster

@@ -130,7 +130,10 @@ final class RecoverCommand implements Callable<Integer> {
     }
   }
 
-  /** By an outdated catalog, a replaced member would recover a group that continues elsewhere. */
+  /**
+   * Refuses a possibly outdated catalog, with which a replaced member could recover a group that
+   * continues elsewhere.
+   */
   private static void requireNoLiveDir(NodeId self, DirectoryView catalog, Set<NodeId> lost) {
     if (catalog.keepers().filter(k -> RecoveryVerdict.continuesWithout(self, k, lost)).isEmpty()) {
       return;

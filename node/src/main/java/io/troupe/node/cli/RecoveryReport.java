@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What {@code troupe recover} tells the operator.
+ * The output of {@code troupe recover}.
  *
  * @param lost the nodes to be fenced, with their addresses
  * @param wasRepaired see {@link Survivor#wasRepaired}

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * replacement can be resumed. Pure.
  */
 record Replacement(DirectoryView view, NodeId old, NodeId successor) {
-  /** Why the replacement cannot start, and what to do. */
+  /** Returns why the replacement cannot start and what to do, or empty if it can start. */
   Optional<String> objection() {
     if (view.isOnline(old)) {
       return Optional.of(
@@ -63,7 +63,8 @@ record Replacement(DirectoryView view, NodeId old, NodeId successor) {
   }
 
   /**
-   * The DIR and the partitions that still want the old node. The DIR reassigns replica sets itself.
+   * Returns the DIR and the partitions whose desired members still include the old node. The DIR
+   * reassigns replica sets itself.
    */
   List<ListedGroup> toRequest() {
     return ListedGroup.active(view)

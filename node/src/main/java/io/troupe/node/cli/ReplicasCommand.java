@@ -6,7 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code troupe replicas}: on how many OSDs the content of files is kept. */
+/** {@code troupe replicas}: changes the number of replicas of file data. */
 @Command(
     name = "replicas",
     description = "Change the number of replicas of file data.",
@@ -16,7 +16,7 @@ final class ReplicasCommand implements Runnable {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  /** The shared options, for a verb below this one. */
+  /** Returns the common options for a subcommand of this command. */
   static CommonOptions of(@Nullable ReplicasCommand replicas) {
     return TroupeCommand.of(replicas == null ? null : replicas.parent);
   }

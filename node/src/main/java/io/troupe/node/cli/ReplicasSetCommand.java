@@ -36,7 +36,9 @@ import picocli.CommandLine.ParentCommand;
             + " copies in progress finish, and running it again resumes the rest.",
     mixinStandardHelpOptions = true)
 final class ReplicasSetCommand implements Callable<Integer> {
-  /** Small files take some commits each, one after the other. */
+  /**
+   * Files are processed concurrently, because even a small file takes several sequential commits.
+   */
   private static final int FILES_AT_ONCE = 32;
 
   private static final long SHOW_NANOS = 1_000_000_000L;
@@ -106,7 +108,10 @@ final class ReplicasSetCommand implements Callable<Integer> {
     return failed.get() == 0 ? 0 : 1;
   }
 
-  /** Said once, and of whom: a mount that has ended is registered still, and easily overlooked. */
+  /**
+   * Fails before any file is processed, and names the outdated nodes. A stopped mount stays
+   * registered and is easily overlooked.
+   */
   static void requireProtocol(DirectoryView view, int needed) {
     if (view.protocol() < needed) {
       throw new CommandFailure(
@@ -126,7 +131,8 @@ final class ReplicasSetCommand implements Callable<Integer> {
     Consumer<ReplicasStatus> progress =
         now -> {
           long gain = now.copiedBytes() - before.getAndSet(now.copiedBytes());
-          // The count drops when a move restarts, which undoes progress, and between two parts.
+          // The count drops when a migration restarts, which undoes progress, and between two
+          // parts.
           copiedBytes.addAndGet(now.done() == 0 ? gain : Math.max(0, gain));
           show();
         };
@@ -139,12 +145,14 @@ final class ReplicasSetCommand implements Callable<Integer> {
                 });
   }
 
-  /** Done before its files are listed: those that are made meanwhile have to be right, too. */
+  /**
+   * Updates a directory before it is listed, so that files created meanwhile get the new count too.
+   */
   private void change(VolumeFileSystem fs, long inode, String name) throws InterruptedException {
     ended(name, directories, TreeWalk.await(outcome(fs.setNewFileReplicas(inode, copies))));
   }
 
-  /** What goes wrong with one file ends no other. */
+  /** Turns an exception into a result, so that one file's failure does not abort the others. */
   private static <T> CompletionStage<Result<T>> outcome(CompletionStage<Result<T>> asked) {
     return asked.exceptionally(e -> Result.failed(Errno.EIO, String.valueOf(e.getMessage())));
   }
@@ -158,7 +166,7 @@ final class ReplicasSetCommand implements Callable<Integer> {
     }
   }
 
-  /** At most once a second. */
+  /** Prints the progress at most once per second. */
   private void show() {
     long now = System.nanoTime();
     long last = shownAt.get();

@@ -90,7 +90,7 @@ final class StatusCommand implements Callable<Integer> {
                 + String.join(", ", view.volumes().stream().map(VolumeRecord::name).toList()));
   }
 
-  /** For how long it runs, or is silent; nothing where nobody knows. */
+  /** Returns the node's uptime or the time it has been silent, or an empty string if unknown. */
   private static String since(ServiceStatus s) {
     if (!s.online()) {
       return s.silentMillis() == Long.MAX_VALUE ? "" : show(Duration.ofMillis(s.silentMillis()));
@@ -101,7 +101,7 @@ final class StatusCommand implements Callable<Integer> {
         .orElse("");
   }
 
-  /** In the largest unit of which there are two. */
+  /** Formats a duration in the largest unit that gives a value of at least two. */
   static String show(Duration d) {
     if (d.toDays() >= 2) {
       return d.toDays() + "d";

@@ -13,20 +13,20 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Goes through all that is below a directory, while others use the volume: what they remove
- * meanwhile is passed over. Goes by inodes, since a name may change, and need not be text; paths
- * are for people.
+ * Walks a directory tree while the volume is in use, skipping entries that are removed
+ * concurrently. It navigates by inode, because names may change or be invalid text; paths are only
+ * for display.
  */
 final class TreeWalk {
-  /** However large a directory is, it is read in parts. */
+  /** The number of directory entries read per request. */
   static final int PAGE_ENTRIES = 512;
 
-  /** Lists a part of a directory, as the file system does. */
+  /** Reads one page of a directory listing. */
   interface Pages {
     CompletionStage<Result<DirectoryPage>> read(long directory, long afterCookie, int maxEntries);
   }
 
-  /** Is told of a file or directory. */
+  /** Receives a file or directory. */
   interface Visitor {
     void visit(long inode, String path) throws InterruptedException;
   }
@@ -37,14 +37,14 @@ final class TreeWalk {
   private final Visitor ofDirectories;
   private final Visitor ofFiles;
 
-  /** Those that are still to be gone into. */
+  /** The directories that remain to be visited. */
   private final Deque<Directory> directories = new ArrayDeque<>();
 
   /**
-   * Makes one.
+   * Creates a walker.
    *
-   * @param ofDirectories is told of each before it is listed
-   * @param ofFiles is told of those that have content
+   * @param ofDirectories called for each directory before it is listed
+   * @param ofFiles called for each regular file
    */
   TreeWalk(Pages pages, Visitor ofDirectories, Visitor ofFiles) {
     this.pages = pages;
@@ -52,7 +52,7 @@ final class TreeWalk {
     this.ofFiles = ofFiles;
   }
 
-  /** With all that is below it. */
+  /** Visits a directory and everything below it. */
   void from(long inode, String path) throws InterruptedException {
     directories.push(new Directory(inode, path));
     while (!directories.isEmpty()) {
@@ -75,11 +75,11 @@ final class TreeWalk {
     switch (e.attributes().type()) {
       case DIRECTORY -> directories.push(new Directory(inode, path));
       case REGULAR -> ofFiles.visit(inode, path);
-      case FIFO, CHARACTER_DEVICE, BLOCK_DEVICE, SYMLINK, SOCKET -> {} // they have no content
+      case FIFO, CHARACTER_DEVICE, BLOCK_DEVICE, SYMLINK, SOCKET -> {} // these have no data
     }
   }
 
-  /** None where somebody has removed the directory. */
+  /** Returns the next page, or empty if the directory was removed. */
   private Optional<DirectoryPage> page(Directory d, long after) throws InterruptedException {
     return switch (await(pages.read(d.inode(), after, PAGE_ENTRIES))) {
       case Result.Ok<DirectoryPage>(DirectoryPage p) -> Optional.of(p);
@@ -97,7 +97,7 @@ final class TreeWalk {
     return new FsException(f.errno(), f.detail().isEmpty() ? shown : shown + ": " + f.detail());
   }
 
-  /** Each step has its limit. */
+  /** Waits without a timeout, because each request has its own. */
   static <T> T await(CompletionStage<T> stage) throws InterruptedException {
     try {
       return stage.toCompletableFuture().get();

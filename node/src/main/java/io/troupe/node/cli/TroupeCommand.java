@@ -20,8 +20,8 @@ import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * {@code troupe}: all verbs. Exit codes: 0 success, 1 the thing could not be done (one line on
- * standard error says why), 2 wrong usage.
+ * The root {@code troupe} command. Exit codes: 0 for success, 1 for a failure (explained in one
+ * line on standard error), 2 for a usage error.
  */
 @Command(
     name = "troupe",
@@ -68,12 +68,12 @@ public final class TroupeCommand implements Runnable {
 
   private TroupeCommand() {}
 
-  /** The shared options, for a verb; picocli has set its parent by then. */
+  /** Returns the common options for a subcommand, whose parent picocli has set by then. */
   static CommonOptions of(@Nullable TroupeCommand parent) {
     return Objects.requireNonNull(parent).common;
   }
 
-  /** Parses and carries out; the exit code is returned. */
+  /** Parses and executes a command line, and returns the exit code. */
   public static int run(String... args) {
     CommandLine line = HelpLayout.apply(parserFor(args));
     line.setCaseInsensitiveEnumValuesAllowed(true);
@@ -139,7 +139,7 @@ public final class TroupeCommand implements Runnable {
     return CommandLine.ExitCode.SOFTWARE;
   }
 
-  /** One line, too: all that the verb knows would push it off the screen. */
+  /** Prints a usage error as one line, because the full help would scroll it off the screen. */
   private static int explainUsage(ParameterException wrong, String[] args) {
     CommandLine line = wrong.getCommandLine();
     CommandSpec spec = line.getCommandSpec();

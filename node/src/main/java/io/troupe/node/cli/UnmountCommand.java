@@ -22,7 +22,7 @@ final class UnmountCommand implements Callable<Integer> {
         MountTable.read()
             .at(directory.toAbsolutePath().normalize())
             .orElseThrow(() -> new CommandFailure("no Troupe volume is mounted on " + directory));
-    // As root umount(8) does it; others need the set-user-id helper of libfuse.
+    // Root can use umount(8); other users need the setuid helper of libfuse.
     String[] command =
         "root".equals(System.getProperty("user.name"))
             ? new String[] {"umount", mount.directory().toString()}

@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code troupe up}: everything in one process, mounted; the newcomer's command. */
+/** {@code troupe up}: the quick start, which runs all roles and a mount in one process. */
 @Command(
     name = "up",
     description =

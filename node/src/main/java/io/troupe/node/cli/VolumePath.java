@@ -5,7 +5,7 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.client.TroupeVolume;
 
-/** A directory of a volume as people name it: {@code home}, or {@code home:/projects/a}. */
+/** A directory of a volume on the command line: {@code home} or {@code home:/projects/a}. */
 record VolumePath(String volume, String path) {
   static final String LABEL = "VOLUME[:/PATH]";
 
@@ -27,7 +27,7 @@ record VolumePath(String volume, String path) {
     }
   }
 
-  /** Its inode; throws where it is no directory. */
+  /** Returns the directory's inode, or throws if the path is not a directory. */
   long directory(Outside troupe, TroupeVolume opened) throws InterruptedException {
     Attributes found;
     try {

@@ -61,7 +61,7 @@ final class WatchCommand implements Callable<Integer> {
                   ? volume.watch(mounted.inVolume())
                   : volume.watch(mounted.inVolume(), since))) {
         System.err.printf("Watching %s from %s%n", path, watch.cursor());
-        while (!System.out.checkError()) { // as long as anybody reads
+        while (!System.out.checkError()) { // until the reader closes the pipe
           await(watch.nextExact())
               .forEach(change -> System.out.println(json ? json(change) : line(change)));
         }
@@ -70,7 +70,7 @@ final class WatchCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** For as long as it takes. */
+  /** Waits without a timeout. */
   private static <T> T await(CompletionStage<T> stage) throws InterruptedException {
     try {
       return stage.toCompletableFuture().get();
@@ -83,7 +83,7 @@ final class WatchCommand implements Callable<Integer> {
     return change.kind().name().toLowerCase(Locale.ROOT);
   }
 
-  /** Not by {@link Path}, which takes only what the locale has. */
+  /** Joins strings, because {@link Path} accepts only characters that the locale can encode. */
   private String below(String name) {
     return name.isEmpty() ? path.toString() : path + "/" + name;
   }
@@ -107,7 +107,7 @@ final class WatchCommand implements Callable<Integer> {
     all.put("kind", kind(change));
     Json.putPath(all, "path", below(change.path()));
     change.from().ifPresent(from -> Json.putPath(all, "from", below(from)));
-    // These two fields have always had one U+FFFD per invalid sequence, not one per byte.
+    // For compatibility, these two fields have one U+FFFD per invalid sequence, not one per byte.
     FileChange valid = change.withValidPaths();
     all.put("path", below(valid.path()));
     valid.from().ifPresent(from -> all.put("from", below(from)));

@@ -6,8 +6,8 @@ import io.troupe.actors.id.NodeId;
 import java.util.function.Predicate;
 
 /**
- * What is wanted of those who keep a partition or the directory, and how to see that it is so.
- * Nodes are named by uuid, by the beginning of that, or by address.
+ * A requested change of the members or master of a partition or the DIR, with a test for its
+ * completion. Nodes are named by UUID, UUID prefix or address.
  */
 record Wish(PartitionChange change, Predicate<KeptBy> isTrue) {
   static Wish move(DirectoryView view, String node) {

@@ -1,10 +1,10 @@
 package io.troupe.node.cli;
 
-/** Numbers as people say them. */
+/** Formats a count with its noun. */
 final class Words {
   private Words() {}
 
-  /** 1 set, 2 sets. */
+  /** Returns, for example, "1 set" or "2 sets". */
   static String count(long number, String one) {
     return number + " " + one + (number == 1 ? "" : "s");
   }

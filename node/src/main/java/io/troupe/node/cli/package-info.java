@@ -1,5 +1,6 @@
 /**
- * The command line: one class a verb, shared options beside them. Start with {@code TroupeCommand}.
+ * The command line: one class per subcommand, and the options they share. Start with {@link
+ * TroupeCommand}.
  */
 @NullMarked
 package io.troupe.node.cli;

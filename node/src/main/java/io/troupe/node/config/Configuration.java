@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Puts the configuration of a process together. Later ones win: the defaults ({@code
- * application.conf} in the jar), a file, single keys from the command line, what the program itself
- * has decided (roles, data directory). Everything under {@code troupe} that overrides is checked by
- * {@link Schema}.
+ * Assembles the configuration of a process. In ascending precedence, the sources are the defaults
+ * ({@code application.conf} in the jar), a file, single keys from the command line, and values set
+ * by the program (roles, data directory). {@link Schema} validates all overrides under {@code
+ * troupe}.
  */
 public final class Configuration {
   /** HOCON does not end a line at a CR, so a comment would hide the settings after it. */
@@ -25,13 +25,13 @@ public final class Configuration {
   private Configuration() {}
 
   /**
-   * Loads it.
+   * Loads and resolves the configuration.
    *
    * @param file from {@code --config}
    * @param keys from {@code -Dkey=value}
-   * @param decided by the program; not checked
-   * @throws ConfigurationException if the file cannot be read, does not parse, or a key is unknown
-   *     or of another type than its default
+   * @param decided values set by the program, which are not validated
+   * @throws ConfigurationException if the file cannot be read or parsed, or a key is unknown or
+   *     differs in type from its default
    */
   public static Config load(Optional<Path> file, Map<String, String> keys, Config decided) {
     Config defaults =
@@ -72,7 +72,10 @@ public final class Configuration {
     }
   }
 
-  /** What editors call Unicode is often UTF-16: every other byte of it is zero. */
+  /**
+   * Rejects CR line ends and zero bytes. Editors often save "Unicode" as UTF-16, in which every
+   * other byte is zero.
+   */
   private static void requireText(Path file) {
     byte[] bytes;
     try {
@@ -100,7 +103,7 @@ public final class Configuration {
           key + " = " + value,
           ConfigParseOptions.defaults().setOriginDescription(Origin.COMMAND_LINE));
     } catch (ConfigException e) {
-      // A value that is no HOCON by itself, such as a path with a colon, is meant as text.
+      // Treat a value that is not valid HOCON, such as a path with a colon, as a string.
       try {
         return ConfigFactory.parseMap(Map.of(key, value), Origin.COMMAND_LINE);
       } catch (ConfigException e2) {

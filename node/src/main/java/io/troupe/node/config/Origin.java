@@ -3,14 +3,14 @@ package io.troupe.node.config;
 import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigValue;
 
-/** Where a value was set, for people. */
+/** Describes where a setting was defined. */
 public final class Origin {
   static final String COMMAND_LINE = "the command line";
   private static final String DEFAULT = "default";
 
   private Origin() {}
 
-  /** {@code default}, a file with its line, or the command line. */
+  /** Returns {@code default}, a file with a line number, or the command line. */
   public static String of(ConfigValue value) {
     ConfigOrigin origin = value.origin();
     if (isDefault(value)) {
@@ -21,7 +21,7 @@ public final class Origin {
         : origin.filename() + (origin.lineNumber() > 0 ? " line " + origin.lineNumber() : "");
   }
 
-  /** Whether nobody has set it. */
+  /** Whether the value is a built-in default. */
   public static boolean isDefault(ConfigValue value) {
     return value.origin().resource() != null;
   }

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A part of Troupe that reads settings of its own, and knows which of them it can work with. They
- * are read once before anything is started, so that people hear where the wrong one is set.
+ * The settings of one component. Each section is validated before anything starts, so that an error
+ * can name where the invalid value was set.
  */
 public enum Part {
   NODE("troupe.node"),
@@ -42,7 +42,7 @@ public enum Part {
   private static final Logger LOG = LoggerFactory.getLogger(Part.class);
   private static final int MAX_PORT = 65_535;
 
-  /** All nodes know those of all others. */
+  /** Bounded because every node stores the zones of all nodes. */
   private static final int MAX_ZONE = 100;
 
   private final String section;
@@ -51,7 +51,7 @@ public enum Part {
     this.section = section;
   }
 
-  /** What each of them makes of its settings; it throws where it cannot work with one. */
+  /** Parses the section as its component does, and throws for an invalid value. */
   private Object read(Config c) {
     return switch (this) {
       case NODE -> node(c);
@@ -92,9 +92,9 @@ public enum Part {
   }
 
   /**
-   * Reads its settings.
+   * Validates the section.
    *
-   * @throws ConfigurationException for what is out of range, with the place where it is set
+   * @throws ConfigurationException for a value that is out of range, naming where it was set
    */
   public void check(Config config) {
     try {
@@ -102,7 +102,7 @@ public enum Part {
     } catch (IllegalArgumentException | ArithmeticException | ConfigException e) {
       String why = e instanceof ArithmeticException ? "too large" : String.valueOf(e.getMessage());
       List<String> set = set(config, why);
-      // What nobody has set is of no harm here: who needs it says so.
+      // Only overrides are reported here. A component reports a missing setting when it needs it.
       if (!set.isEmpty()) {
         throw new ConfigurationException(
             (why.contains("troupe.") ? why : section + ": " + why)
@@ -114,7 +114,10 @@ public enum Part {
     }
   }
 
-  /** What somebody has set of that which the message names; else all of the section. */
+  /**
+   * Describes the overridden settings that the message mentions, or else all overrides in this
+   * section.
+   */
   private List<String> set(Config config, String why) {
     Map<String, String> all = new TreeMap<>();
     config.getConfig("troupe").entrySet().stream()

@@ -17,15 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The keys that exist and their types, read off the documented defaults: a default of {@code 5s}
- * makes a duration, of {@code 64MiB} a size, of {@code 8} a number. So a new key needs no second
- * place to be declared in.
+ * The valid keys and their types, inferred from the documented defaults: {@code 5s} implies a
+ * duration, {@code 64MiB} a size, and {@code 8} a number. A new key therefore needs no separate
+ * declaration.
  */
 final class Schema {
   private static final Logger LOG = LoggerFactory.getLogger(Schema.class);
   private static final String ROOT = "troupe";
 
-  /** Below it Pekko's own keys are passed through. */
+  /** Keys in this section go to Pekko unchecked. */
   private static final String FREE = ROOT + ".dispatchers";
 
   /** HOCON takes these for part of the value. */
@@ -38,10 +38,10 @@ final class Schema {
   private final Config inner;
 
   /**
-   * Makes one.
+   * Creates a schema.
    *
-   * @param defaults documented
-   * @param inner further ones, which are taken with a warning
+   * @param defaults the documented settings
+   * @param inner internal settings, which are accepted with a warning
    */
   Schema(Config defaults, Config inner) {
     this.defaults = defaults;
@@ -81,8 +81,8 @@ final class Schema {
   }
 
   /**
-   * Other names may be a file's own, for keys to refer to, or those of a library; one that is
-   * nearly ours is a typing error, and what stands below it would be ignored.
+   * Rejects a top-level name that resembles a known one, because the settings below the typo would
+   * be ignored. Other names may be variables or belong to a library.
    */
   private void checkFirstPart(String key, ConfigValue value, String source) {
     for (String known : defaults.root().keySet()) {

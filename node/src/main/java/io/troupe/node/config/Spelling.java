@@ -35,7 +35,7 @@ public final class Spelling {
     return distance(typed.toLowerCase(Locale.ROOT), known) <= MAX_EDITS;
   }
 
-  /** How many letters are missing, too many or wrong (Levenshtein). */
+  /** Returns the Levenshtein distance. */
   private static int distance(String a, String b) {
     int[] row = new int[b.length() + 1];
     for (int j = 0; j <= b.length(); j++) {

@@ -1,6 +1,6 @@
 /**
- * The node's configuration: documented defaults, what a file and the command line override, and the
- * check that they override what exists.
+ * The node's configuration: documented defaults, overrides from a file and the command line, and
+ * their validation.
  */
 @NullMarked
 package io.troupe.node.config;

@@ -18,7 +18,7 @@ import java.lang.classfile.TypeKind;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
 
-/** The casts, boxing and widening between a functional interface and a lambda's target. */
+/** Emits the casts, boxing and widening between a functional interface and a lambda's target. */
 final class Conversions {
   private Conversions() {}
 

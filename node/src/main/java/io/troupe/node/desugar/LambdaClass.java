@@ -25,8 +25,8 @@ import java.lang.constant.MethodTypeDesc;
 import java.util.List;
 
 /**
- * The class that {@link java.lang.invoke.LambdaMetafactory#metafactory} would generate at run time
- * for one call site, with a static factory method in place of the call site.
+ * Generates the class that {@link java.lang.invoke.LambdaMetafactory#metafactory} would create at
+ * run time for one call site, with a static factory method in place of the call site.
  */
 record LambdaClass(ClassDesc name, ClassDesc nestHost, InvokeDynamicInstruction site) {
   static final String FACTORY = "create";

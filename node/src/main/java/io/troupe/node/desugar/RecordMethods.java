@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A record's {@code equals} and {@code hashCode}, with the results of {@link
+ * Generates a record's {@code equals} and {@code hashCode}, with the same results as {@link
  * java.lang.runtime.ObjectMethods}. Each component gets its own call site, and so its own profile.
  */
 record RecordMethods(ClassDesc type, List<DirectMethodHandleDesc> getters) {

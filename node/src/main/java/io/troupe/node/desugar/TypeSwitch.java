@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** The case selection of {@link java.lang.runtime.SwitchBootstraps#typeSwitch}. */
+/** Generates the case selection of {@link java.lang.runtime.SwitchBootstraps#typeSwitch}. */
 final class TypeSwitch {
   private TypeSwitch() {}
 

@@ -29,15 +29,15 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** Issues the certificates of one cluster. Bouncy Castle lays them out; the JDK signs. */
+/** Issues the certificates of one cluster. Bouncy Castle encodes them, and the JDK signs them. */
 public record Authority(Key key) {
-  /** Nothing replaces it. */
+  /** Long, because the CA certificate is never renewed. */
   private static final Duration OWN_LIFETIME = Duration.ofDays(50 * 365);
 
   private static final int SERIAL_BITS = 127;
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** That of a new cluster. */
+  /** Generates the CA of a new cluster. */
   public static Authority found(Instant now) {
     KeyPair pair = Key.pair();
     X500Principal name = new X500Principal("CN=Troupe " + UUID.randomUUID());
@@ -52,7 +52,10 @@ public record Authority(Key key) {
     }
   }
 
-  /** The chain of who has that key. Each process but a guest both makes and takes connections. */
+  /**
+   * Returns a certificate chain for a public key. All processes except untrusted clients act as
+   * both TLS client and server.
+   */
   public List<X509Certificate> certify(
       Bearer bearer, PublicKey of, Instant now, Duration lifetime) {
     X500Principal issuer = key.certificate().getSubjectX500Principal();
@@ -72,7 +75,7 @@ public record Authority(Key key) {
     }
   }
 
-  /** With a secret that is made here. */
+  /** Generates a key pair and certifies it. */
   public Key issue(Bearer bearer, Instant now, Duration lifetime) {
     KeyPair pair = Key.pair();
     return new Key(pair.getPrivate(), certify(bearer, pair.getPublic(), now, lifetime));

@@ -7,24 +7,27 @@ import java.util.List;
 import java.util.SequencedMap;
 
 /**
- * Slows down who fails again and again: each has {@link #TRIES}, and gets one back after each
- * {@link #PAUSE}. A try is paid for before it is made, so that many at once gain nothing.
- * Thread-safe.
+ * Limits failed logins with token buckets. Each bucket holds {@link #TRIES} attempts and regains
+ * one per {@link #PAUSE}. An attempt is charged in advance, so concurrent attempts cannot exceed
+ * the limit. Thread-safe.
  */
 final class Brake {
   static final int TRIES = 10;
   static final Duration PAUSE = Duration.ofSeconds(10);
 
-  /** Strangers choose them; who has not tried for the longest is forgotten first. */
+  /**
+   * Bounded because unauthenticated callers choose the bucket names. The least recently charged
+   * bucket is evicted first.
+   */
   private static final int MOST_KNOWN = 50_000;
 
-  /** When each has all its tries again. */
+  /** The time at which each bucket will be full again. */
   private final SequencedMap<String, Instant> rested = new LinkedHashMap<>();
 
   /**
-   * Takes a try of each of them, or of none.
+   * Takes one attempt from each bucket, or from none if any is empty.
    *
-   * @return for how long one of them has none; zero where they were taken
+   * @return zero on success, otherwise the time until all buckets have an attempt
    */
   synchronized Duration take(List<String> all, Instant now) {
     Duration most = PAUSE.multipliedBy(TRIES - 1);
@@ -44,14 +47,17 @@ final class Brake {
 
   private Duration owed(String who, Instant now) {
     Duration owed = Duration.between(now, rested.getOrDefault(who, now));
-    // Nobody owes so much, unless the clock was set back; a call that is overtaken owes a little
-    // more.
+    // A value this large means that the clock was set back. A call overtaken by a later one exceeds
+    // the capacity only slightly.
     return owed.isNegative() || owed.compareTo(PAUSE.multipliedBy(2L * TRIES)) > 0
         ? Duration.ZERO
         : owed;
   }
 
-  /** That one try alone: else who has an account could guess on between logins. */
+  /**
+   * Returns one attempt to each bucket. A full reset would let an account holder keep guessing
+   * between valid logins.
+   */
   synchronized void giveBack(List<String> all) {
     all.forEach(who -> rested.computeIfPresent(who, (same, at) -> at.minus(PAUSE)));
   }

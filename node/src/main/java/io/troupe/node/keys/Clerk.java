@@ -21,32 +21,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What an {@link Office} answers, and to whom: {@link #JOIN} to who knows an invitation's secret,
- * {@link OfficeWords#RENEW} to who has a key other than a login's, all else to nodes with role dir.
- * Thread-safe.
+ * Authorizes and handles the requests of a {@link Office}. {@link #JOIN} requires a token's secret,
+ * {@link OfficeWords#RENEW} requires any key except a login key, and all other requests require the
+ * key of a node with role dir. Thread-safe.
  */
 public final class Clerk {
   private static final Logger LOG = LoggerFactory.getLogger(Clerk.class);
 
-  /** Secret, name, public key; answered with the chain, the authority or "", and the ledger. */
+  /**
+   * Request fields: secret, name, public key. Reply: the certificate chain, the CA key or "", and
+   * the lines of the {@link Ledger}.
+   */
   public static final String JOIN = "join";
 
-  /** Roles, seconds; answered with a token. */
+  /** Request fields: roles, validity in seconds. Reply: a token. */
   public static final String INVITE = "invite";
 
   /**
-   * Name, public key, and the words of a grant, which earlier versions leave out; answered with the
-   * chain.
+   * Request fields: name, public key, and the encoded restriction, which earlier versions omit.
+   * Reply: the certificate chain.
    */
   public static final String CREATE = "create";
 
-  /** Answered with a {@link LoginWord}. */
+  /** Requests the {@link LoginWord}. */
   public static final String INVITE_USERS = "invite-users";
 
-  /** Name; answered with whether all members have heard so, and whether it has the authority. */
+  /**
+   * Request field: name. Reply: whether all nodes were notified, and whether the key's holder has
+   * the CA key.
+   */
   public static final String WITHDRAW = "withdraw";
 
-  /** Answered with the ledger. */
+  /** Requests the lines of the {@link Ledger}. */
   public static final String LIST = "list";
 
   private static final Duration LONGEST_INVITATION = Duration.ofDays(1);
@@ -54,7 +60,7 @@ public final class Clerk {
 
   /** The other nodes. */
   public interface Members {
-    /** Whether all have heard what the ledger says now. */
+    /** Sends the current key registry to all nodes, and returns whether all have received it. */
     boolean tellAll() throws InterruptedException;
 
     /** See {@link io.troupe.actors.directory.Protocol}. */
@@ -64,9 +70,9 @@ public final class Clerk {
   }
 
   /**
-   * Where the office is.
+   * The address of the CA server.
    *
-   * @param loginPort 0 where it takes no logins
+   * @param loginPort 0 if logins are disabled
    */
   public record Place(String seed, int port, int loginPort) {
     public Place(String seed, int port) {
@@ -80,7 +86,7 @@ public final class Clerk {
   private final Duration lifetime;
   private final InstantSource clock;
 
-  /** By their secrets. They end with the process. */
+  /** Unused tokens by secret. They are lost when the process exits. */
   private final Map<String, Token> invitations = new ConcurrentHashMap<>();
 
   public Clerk(
@@ -93,10 +99,10 @@ public final class Clerk {
   }
 
   /**
-   * Carries a request out.
+   * Executes a request.
    *
-   * @param caller whose key TLS has shown
-   * @throws IllegalArgumentException with the line that says why not
+   * @param caller the identity authenticated by TLS, if any
+   * @throws IllegalArgumentException with the reason, if the request is refused
    */
   List<String> answer(Place at, Optional<Bearer> caller, List<String> words)
       throws IOException, GeneralSecurityException, InterruptedException {
@@ -193,7 +199,7 @@ public final class Clerk {
   private synchronized String create(Bearer bearer, PublicKey key) throws IOException {
     String name = bearer.name();
     if (bearer.grant().isPresent() && members.protocol() < Protocol.GRANTS) {
-      // Such a node would take the key for one of somebody's own, and trust it in all.
+      // An older node would mistake the key for an externally issued one, and trust it fully.
       throw new IllegalArgumentException(
           "the cluster has not started yet, or some of its nodes run an earlier version of"
               + " Troupe; until then, keys can only be created with --trusted");
@@ -206,7 +212,7 @@ public final class Clerk {
     return issue(bearer, key);
   }
 
-  /** Noted before anybody has it: else it could not be withdrawn. */
+  /** Records the key before returning it, because an unrecorded key could not be revoked. */
   private String issue(Bearer bearer, PublicKey key) throws IOException {
     if (bearer.name().startsWith(Logins.PREFIX)) {
       throw new IllegalArgumentException(

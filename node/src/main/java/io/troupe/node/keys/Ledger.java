@@ -14,15 +14,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which keys were issued and withdrawn, as lines {@code + SUBJECT} and {@code - SUBJECT}. It only
- * grows, so what two nodes know is the union of their lines, in whichever order these came.
- * Thread-safe.
+ * Records issued and revoked keys as lines {@code + SUBJECT} and {@code - SUBJECT}. The set only
+ * grows, so nodes merge their copies by union, in any order. Thread-safe.
  */
 public final class Ledger {
   private static final String ISSUED = "+ ";
   private static final String WITHDRAWN = "- ";
 
-  /** Keeps all lines, durably. */
+  /** Stores all lines durably. */
   public interface Store {
     void write(String text) throws IOException;
   }
@@ -36,9 +35,9 @@ public final class Ledger {
   private boolean isStored = true;
 
   /**
-   * Of what was stored.
+   * Restores a registry from its stored lines.
    *
-   * @param withdrawn told of each one that is, also now, and perhaps again
+   * @param withdrawn called at least once for each revoked key, including those already stored
    */
   public Ledger(List<String> stored, Store store, Consumer<Bearer> withdrawn) {
     this.store = store;
@@ -62,8 +61,8 @@ public final class Ledger {
   }
 
   /**
-   * They count, and are passed on, even where they cannot be stored: a client that has filled the
-   * disk can be put out. The next call tries again.
+   * Adds lines. They take effect and are gossiped even if storing them fails, so that a client that
+   * has filled the disk can be revoked. The next call retries storing them.
    */
   public synchronized void add(Collection<String> more) throws IOException {
     if (!lines.containsAll(more)) {
@@ -76,7 +75,7 @@ public final class Ledger {
     }
   }
 
-  /** Counts only when it is stored. */
+  /** Records an issued key. Has no effect if it cannot be stored. */
   public synchronized void issued(Bearer bearer) throws IOException {
     String line = ISSUED + bearer.subject();
     if (!lines.contains(line)) {
@@ -102,7 +101,7 @@ public final class Ledger {
     return bearers(lines(), WITHDRAWN).map(Bearer::id).collect(Collectors.toSet());
   }
 
-  /** Those of that name that are not withdrawn. */
+  /** Returns the unrevoked keys with the given name. */
   List<Bearer> called(String name) {
     return entries(lines()).stream()
         .filter(e -> !e.isWithdrawn() && e.bearer().name().equals(name))
@@ -110,7 +109,7 @@ public final class Ledger {
         .toList();
   }
 
-  /** Nodes first, by name; one that has had other roles stands there once. */
+  /** Returns the keys sorted by name, nodes first. A node whose roles have changed appears once. */
   public static List<Entry> entries(Collection<String> lines) {
     Set<String> out = bearers(lines, WITHDRAWN).map(Bearer::id).collect(Collectors.toSet());
     Map<String, Bearer> byId = new HashMap<>();

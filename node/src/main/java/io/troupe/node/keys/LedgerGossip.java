@@ -20,7 +20,7 @@ import org.apache.pekko.pattern.Patterns;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Brings the lines of all nodes' ledgers together, by Pekko's distributed data. */
+/** Merges the key registries of all nodes through Pekko Distributed Data. */
 public final class LedgerGossip implements Clerk.Members, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerGossip.class);
   private static final Duration LIMIT = Duration.ofSeconds(3);
@@ -65,10 +65,11 @@ public final class LedgerGossip implements Clerk.Members, AutoCloseable {
     return found.get(LINES).getElements();
   }
 
-  /** Those that are away hear of it later. */
+  /** Writes to all nodes. Offline nodes receive the lines later. */
   @Override
   public boolean tellAll() throws InterruptedException {
-    // Pekko counts members only, of which a node that still looks for its cluster is the only one.
+    // Pekko counts only current members, and a node that is still looking for its cluster sees only
+    // itself.
     List<ServiceStatus> nodes = Registry.get(system).view().services();
     return tell(new Replicator.WriteAll(LIMIT))
         && !nodes.isEmpty()
@@ -88,7 +89,10 @@ public final class LedgerGossip implements Clerk.Members, AutoCloseable {
         .isPresent();
   }
 
-  /** Without a delta, so that all of it is sent: one that is there already may not have come. */
+  /**
+   * Adds lines and resets the delta, so that the full set is sent: a line already present here may
+   * not have reached the others.
+   */
   private static GSet<String> with(GSet<String> set, Set<String> lines) {
     GSet<String> all = set;
     for (String line : lines) {
@@ -107,7 +111,7 @@ public final class LedgerGossip implements Clerk.Members, AutoCloseable {
               .toCompletableFuture()
               .get(LIMIT.multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS));
     } catch (ExecutionException | TimeoutException | IllegalStateException e) {
-      return Optional.empty(); // the last where the node ends
+      return Optional.empty(); // IllegalStateException means that the node is stopping
     }
   }
 

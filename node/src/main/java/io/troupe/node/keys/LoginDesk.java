@@ -29,30 +29,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What an {@link Office} answers at its port for logins. It knows no bearers: a certificate is a
- * proof here, which a plug-in may believe. Thread-safe.
+ * Handles requests on the login port of a {@link Office}. A client certificate is not a cluster
+ * identity here, only a credential that a plug-in may accept. Thread-safe.
  */
 public final class LoginDesk {
   private static final Logger LOG = LoggerFactory.getLogger(LoginDesk.class);
 
   /**
-   * Public key, the caller's uid and gid on its machine, then the kind of proof and its words;
-   * answered with the chain, and for how many of the user's groups that has no room.
+   * Request fields: public key, the caller's local uid and gid, the credential type and its fields.
+   * Reply: the certificate chain, and the number of the user's groups that did not fit into it.
    */
   public static final String LOGIN = "login";
 
-  /** With name and password. */
+  /** A credential type, followed by the user name and password. */
   public static final String PASSWORD = "password";
 
-  /** With its text. */
+  /** A credential type, followed by the token. */
   public static final String TOKEN = "token";
 
-  /** That of the handshake. */
+  /** A credential type that uses the certificate of the TLS handshake. */
   public static final String CERTIFICATE = "certificate";
 
-  /**
-   * Longer than a server takes to check a password, so that the time does not tell who is known.
-   */
+  /** Longer than a password check takes, so that timing does not reveal which users exist. */
   public static final Duration WRONG_PASSWORD_TAKES = Duration.ofSeconds(1);
 
   private static final String WRONG = "wrong user name or password";
@@ -62,7 +60,7 @@ public final class LoginDesk {
   private static final int LONGEST_NAME = 256;
   private static final int LONGEST_LOGGED = 600;
 
-  /** Who has one address of IPv6 has all that begin with the same so many bytes. */
+  /** IPv6 callers are limited per /64 prefix, because one host can use all of its addresses. */
   private static final int NETWORK_BYTES = 8;
 
   private record Request(PublicKey key, int uid, int gid, String kind, Proof proof) {}
@@ -86,10 +84,11 @@ public final class LoginDesk {
   }
 
   /**
-   * The whole answer.
+   * Handles a request and returns the reply, including its status field.
    *
-   * @param shown in the handshake, by who has the private key of the first; not checked
-   * @param often told of a refusal that a stranger can cause at any rate
+   * @param shown the unverified chain from the handshake; the caller has the private key of its
+   *     first certificate
+   * @param often receives refusals that an unauthenticated caller can trigger at any rate
    */
   List<String> answer(
       InetAddress from, List<X509Certificate> shown, List<String> words, Consumer<String> often)
@@ -116,7 +115,7 @@ public final class LoginDesk {
       return answer;
     } catch (Refusal e) {
       String why = Causes.printable(String.valueOf(e.getMessage()));
-      // Without the name that was said: people type their passwords there.
+      // Omit the user name, because people sometimes type their password there.
       LOG.warn(
           "from={} by={} event=login-refused cause=\"{}\"",
           from.getHostAddress(),
@@ -156,9 +155,7 @@ public final class LoginDesk {
     };
   }
 
-  /**
-   * Whose tries it takes: those of the machine, and those of the user whose password is guessed.
-   */
+  /** Returns the buckets to charge: the caller's address and, for a password, the user. */
   private static List<String> tried(InetAddress from, Proof proof) {
     String machine =
         from instanceof Inet6Address
@@ -196,7 +193,10 @@ public final class LoginDesk {
             + " certificate.name in troupe.login");
   }
 
-  /** The first plug-in counts that believes the proof; else the first that has looked at it. */
+  /**
+   * Returns the user according to the first plug-in that accepts the credential, or throws the
+   * first refusal.
+   */
   private String userOf(Request request) throws Refusal {
     Proof proof = request.proof();
     if (proof instanceof Proof.Password said
@@ -242,7 +242,7 @@ public final class LoginDesk {
     } catch (IOException e) {
       throw new Refusal(CANNOT, String.valueOf(e.getMessage()));
     } catch (RuntimeException | LinkageError e) {
-      // Without its message, which may quote the proof.
+      // Omit the message, which may quote the credential.
       String where = Arrays.stream(e.getStackTrace()).findFirst().map(at -> " at " + at).orElse("");
       throw new Refusal(CANNOT, "a login plug-in failed with " + e.getClass().getName() + where);
     }

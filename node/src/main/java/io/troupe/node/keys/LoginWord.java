@@ -7,26 +7,27 @@ import java.io.IOException;
 import java.util.HexFormat;
 
 /**
- * Where people log in, and whom they believe there; it holds no secret. {@code troupe-login1.}, and
- * in base64url
+ * Identifies a login endpoint and its CA, and contains no secret. It is encoded as {@code
+ * troupe-login1.} followed by these fields in base64url:
  *
  * <pre>
- *   0 authority | 32 port for logins u16 | 34 node as by writeUTF
+ *   0 CA fingerprint | 32 login port u16 | 34 node as by writeUTF
  * </pre>
  *
- * @param node {@code host:port} of the one with that office
- * @param authority its certificate's SHA-256, by which the office is known before a proof is shown
+ * @param node {@code host:port} of the node that accepts logins
+ * @param authority the SHA-256 of the CA certificate, which authenticates the server before a
+ *     credential is sent
  */
 public record LoginWord(String node, int port, String authority) {
   private static final String PREFIX = "troupe-login1.";
   private static final int HASH_BYTES = 32;
 
-  /** {@code host:port}. */
+  /** Returns {@code host:port} of the login endpoint. */
   public String office() {
     return Office.address(node, port);
   }
 
-  /** For one connection to it. */
+  /** Returns a trust manager for one connection to the endpoint. */
   public Trust trust() {
     return new Trust(
         shown -> shown.stream().filter(c -> Token.hash(c).equals(authority)).toList(),
@@ -43,7 +44,7 @@ public record LoginWord(String node, int port, String authority) {
         });
   }
 
-  /** Throws {@link IllegalArgumentException} for what is none. */
+  /** Parses a login string, or throws {@link IllegalArgumentException} if it is invalid. */
   public static LoginWord decode(String text) {
     try {
       DataInputStream in = OneWord.decode(PREFIX, text);

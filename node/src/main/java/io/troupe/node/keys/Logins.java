@@ -12,12 +12,12 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** What the key of somebody who has logged in is called, and as whom it acts. */
+/** Determines the name, the id and the user mapping of login keys. */
 final class Logins {
-  /** The names of these keys begin so, and no others. */
+  /** The name prefix reserved for login keys. */
   static final String PREFIX = "user.";
 
-  /** A map has 256 ranges, one of them for the client's group 0. */
+  /** An id map holds 256 ranges, one of which is used for the client's group 0. */
   static final int MOST_GROUPS = 255;
 
   private static final int LONGEST_STEM = 32;
@@ -26,7 +26,10 @@ final class Logins {
 
   private Logins() {}
 
-  /** Each user has another: a name that does not fit gets a second dot, and a hash. */
+  /**
+   * Returns a key name that is unique per user. A user name that is not valid in a key name gets a
+   * second dot and a hash.
+   */
   static String name(String user) {
     if (user.matches("[A-Za-z0-9_][A-Za-z0-9._-]{0,58}")) {
       return PREFIX + user;
@@ -40,10 +43,11 @@ final class Logins {
   }
 
   /**
-   * That of all keys of a user until they are withdrawn, so that the ledger does not grow with each
-   * login. All offices come to the same one, so a withdrawal at any of them meets the keys of all.
+   * Returns the id that all keys of a user share until they are revoked, so that the registry does
+   * not grow with each login. All CA nodes derive the same id, so a revocation on one covers the
+   * keys issued by all.
    *
-   * @param withdrawn ids that are
+   * @param withdrawn the ids that have been revoked
    */
   static String id(String name, Set<String> withdrawn) {
     return IntStream.rangeClosed(0, withdrawn.size())
@@ -61,7 +65,7 @@ final class Logins {
     return bearer.grant().filter(Grant::isLogin).isPresent();
   }
 
-  /** Why nobody may act as that. */
+  /** Returns why this account may not log in, or empty if it may. */
   static Optional<String> whyBarred(UserIds account, long lowestUid) {
     long uid = Integer.toUnsignedLong(account.uid());
     if (uid < lowestUid) {
@@ -81,7 +85,7 @@ final class Logins {
     return gid != 0 && gid != -1;
   }
 
-  /** The primary one, then the others as they ascend; never that of root. */
+  /** Returns the primary group, then the others in ascending order, excluding root's group. */
   static List<Integer> groups(UserIds account) {
     return Stream.concat(
             Stream.of(account.gid()), account.groups().stream().sorted(Integer::compareUnsigned))
@@ -91,8 +95,9 @@ final class Logins {
   }
 
   /**
-   * The client's own numbers come first, and so are what it is shown: its kernel takes each of the
-   * user's groups for the person's own. Java programs act as 0 unless they say otherwise.
+   * Maps local ids to the account. The caller's ids come first and are thus the ones displayed, so
+   * its kernel treats each of the user's groups as the caller's own. Id 0 is mapped too, because
+   * Java programs act as 0 by default.
    */
   static Grant.Users users(UserIds account, int localUid, int localGid) {
     return new Grant.Users(
@@ -109,7 +114,7 @@ final class Logins {
     return new IdMap(ranges);
   }
 
-  /** As the ledger has it: without what differs from machine to machine. */
+  /** Returns the mapping for the key registry, without the machine-specific local ids. */
   static Grant.Users noted(UserIds account) {
     return new Grant.Users(
         new IdMap(List.of(IdMap.Range.of(account.uid(), account.uid()))),

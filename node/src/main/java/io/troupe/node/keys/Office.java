@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a node with role dir issues keys: a port with TLS, one request a connection, for the {@link
- * Clerk} or the {@link LoginDesk}. Unlike all others it speaks with who has no key yet.
+ * The TLS server through which a node with role dir issues keys. It passes one request per
+ * connection to a {@link Clerk} or a {@link LoginDesk}. Unlike the node's other ports, it accepts
+ * callers that have no key yet.
  */
 public final class Office implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Office.class);
@@ -38,9 +39,9 @@ public final class Office implements AutoCloseable {
   private static final long CALL_SECONDS = 15;
   private static final long PAUSE_AFTER_FAILURE = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Who answers at a port. */
+  /** Handles the requests of one port. */
   private interface Desk {
-    /** The whole answer. */
+    /** Returns the reply, including its status field. */
     List<String> answer(SSLSocket call, Trust trust, List<String> words)
         throws InterruptedException;
   }
@@ -61,7 +62,7 @@ public final class Office implements AutoCloseable {
     this.desk = desk;
   }
 
-  /** Of a node that takes no logins. */
+  /** Listens on a free port, for a node with logins disabled. */
   public static Office open(String node, Security security, Clerk clerk) throws IOException {
     return open(node, security, clerk, 0);
   }
@@ -69,8 +70,8 @@ public final class Office implements AutoCloseable {
   /**
    * Listens on a free port.
    *
-   * @param node {@code host:port} of this one
-   * @param loginPort that of {@link #forLogins}, or 0
+   * @param node {@code host:port} of this node
+   * @param loginPort the port of {@link #forLogins}, or 0
    */
   public static Office open(String node, Security security, Clerk clerk, int loginPort)
       throws IOException {
@@ -81,8 +82,9 @@ public final class Office implements AutoCloseable {
   }
 
   /**
-   * Listens for logins, on a port of their own: there any certificate may be shown, and none leads
-   * to the clerk. Nor can a slow provider keep keys from being renewed or withdrawn.
+   * Listens for logins on a separate port, which accepts any certificate but gives no access to
+   * other CA requests. The separation also keeps a slow identity provider from blocking renewals
+   * and revocations.
    */
   public static Office forLogins(String node, int port, Security security, LoginDesk logins)
       throws IOException {
@@ -125,12 +127,12 @@ public final class Office implements AutoCloseable {
     return server.getLocalPort();
   }
 
-  /** {@code host:port}. */
+  /** Returns the server's {@code host:port}. */
   public String address() {
     return address(node, port());
   }
 
-  /** That of the one at a port of the node at {@code host:port}. */
+  /** Replaces the port in a node's {@code host:port}. */
   static String address(String node, int port) {
     return node.substring(0, node.lastIndexOf(':') + 1) + port;
   }

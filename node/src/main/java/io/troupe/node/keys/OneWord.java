@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Base64;
 
-/** Bytes as people pass them on: a prefix, and base64url. */
+/** Encodes bytes for copy and paste, as a prefix followed by base64url. */
 final class OneWord {
   interface Writer {
     void write(DataOutputStream out) throws IOException;
@@ -26,7 +26,10 @@ final class OneWord {
     return prefix + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
   }
 
-  /** Mail may have broken its line. Throws {@link IllegalArgumentException} for other signs. */
+  /**
+   * Decodes text, ignoring whitespace such as line breaks added by email. Throws {@link
+   * IllegalArgumentException} for other invalid characters.
+   */
   static DataInputStream decode(String prefix, String text) throws IOException {
     String joined = text.replaceAll("\\s", "");
     if (!joined.startsWith(prefix)) {

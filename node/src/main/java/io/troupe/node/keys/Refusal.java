@@ -1,6 +1,8 @@
 package io.troupe.node.keys;
 
-/** Why a login has failed: the message for the log, and what the caller may know. */
+/**
+ * Signals a failed login, with one message for the log and one that is safe to send to the caller.
+ */
 final class Refusal extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -11,7 +13,7 @@ final class Refusal extends Exception {
     this.told = told;
   }
 
-  /** Both sides hear the same. */
+  /** Uses the same message for the log and the caller. */
   Refusal(String why) {
     this(why, why);
   }

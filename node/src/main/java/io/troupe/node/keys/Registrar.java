@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Issues the keys of those who have proven who they are. Thread-safe. */
+/** Issues keys to authenticated users. Thread-safe. */
 public final class Registrar {
 
   private final Authority authority;
@@ -26,9 +26,9 @@ public final class Registrar {
   private final Function<String, Optional<VolumeId>> volumes;
 
   /**
-   * Of one office.
+   * Creates an issuer.
    *
-   * @param volumes by their names
+   * @param volumes looks up a volume by name
    */
   public Registrar(
       Authority authority,
@@ -43,12 +43,12 @@ public final class Registrar {
     this.volumes = volumes;
   }
 
-  /** The chain for a machine on which the user has those numbers. */
+  /** Returns a certificate chain for a machine on which the user has the given uid and gid. */
   List<X509Certificate> certify(
       String user, UserIds account, int localUid, int localGid, PublicKey key, Instant now)
       throws Refusal {
     if (members.protocol() < Protocol.GRANTS) {
-      // Such a node would take the key for one of somebody's own, and trust it in all.
+      // An older node would mistake the key for an externally issued one, and trust it fully.
       throw new Refusal(
           "the cluster has not started yet, or some of its nodes run an earlier version of"
               + " Troupe");
@@ -81,7 +81,10 @@ public final class Registrar {
     return Optional.of(Grant.Place.called(name, id, FileId.ROOT_INODE));
   }
 
-  /** Before anybody has the key: else it could not be withdrawn. Returns its id. */
+  /**
+   * Records the key and returns its id. This precedes issuing it, because an unrecorded key could
+   * not be revoked.
+   */
   private synchronized String note(String name, Grant grant) throws Refusal {
     List<Bearer> known = ledger.called(name);
     if (!known.stream().allMatch(Logins::isOf)) {

@@ -17,15 +17,17 @@ import java.util.HexFormat;
 import java.util.Set;
 
 /**
- * An invitation as people pass it on: {@code troupe1.}, and in base64url
+ * A single-use invitation for a node. It is encoded as {@code troupe1.} followed by these fields in
+ * base64url:
  *
  * <pre>
- *   0 authority | 32 secret | 48 until, seconds i64 | 56 office's port u16 | 58 seed, roles as by writeUTF
+ *   0 CA fingerprint | 32 secret | 48 expiry, seconds i64 | 56 CA port u16
+ *   58 seed, roles as by writeUTF
  * </pre>
  *
- * @param seed {@code host:port} of the node that has invited
- * @param authority its certificate's SHA-256, by which a new node knows the office before it says
- *     the secret
+ * @param seed {@code host:port} of the inviting node
+ * @param authority the SHA-256 of the CA certificate, which authenticates the server before the new
+ *     node sends the secret
  */
 public record Token(
     String seed, int officePort, String authority, String secret, Set<Role> roles, Instant until) {
@@ -38,7 +40,7 @@ public record Token(
     roles = Set.copyOf(roles);
   }
 
-  /** With a new secret. */
+  /** Creates a token with a random secret. */
   static Token of(String seed, int officePort, Authority by, Set<Role> roles, Instant until) {
     byte[] secret = new byte[SECRET_BYTES];
     new SecureRandom().nextBytes(secret);
@@ -63,12 +65,12 @@ public record Token(
     }
   }
 
-  /** Whether that is the authority of who has invited. */
+  /** Whether this is the CA certificate of the inviting node. */
   public boolean isBy(X509Certificate certificate) {
     return hash(certificate).equals(authority);
   }
 
-  /** {@code host:port}. */
+  /** Returns {@code host:port} of the CA server. */
   public String office() {
     return Office.address(seed, officePort);
   }
@@ -85,7 +87,7 @@ public record Token(
         });
   }
 
-  /** Throws {@link IllegalArgumentException} for what is none. */
+  /** Parses a token, or throws {@link IllegalArgumentException} if it is invalid. */
   public static Token decode(String text) {
     try {
       DataInputStream in = OneWord.decode(PREFIX, text);
@@ -106,7 +108,7 @@ public record Token(
     }
   }
 
-  /** Without the secret. */
+  /** Omits the secret. */
   @Override
   public String toString() {
     return "invitation by " + seed;

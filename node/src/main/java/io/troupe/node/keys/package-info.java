@@ -1,8 +1,8 @@
 /**
- * A cluster's own certificate authority. Nodes with role dir have its secret, and each an {@link
- * io.troupe.node.keys.Office} that issues keys; all nodes keep the {@link
- * io.troupe.node.keys.Ledger} of those that were issued and withdrawn. People who log in get theirs
- * at its {@link io.troupe.node.keys.LoginDesk}.
+ * The cluster's certificate authority. Every node with role dir holds the CA's private key and runs
+ * a {@link io.troupe.node.keys.Office} that issues keys. All nodes store the {@link
+ * io.troupe.node.keys.Ledger} of issued and revoked keys. Users who log in get their keys from the
+ * {@link io.troupe.node.keys.LoginDesk}.
  */
 @NullMarked
 package io.troupe.node.keys;

@@ -5,29 +5,33 @@ import java.io.IOException;
 import java.time.Instant;
 
 /**
- * A plug-in that tells who somebody is. It is found by {@link java.util.ServiceLoader}, and used
- * where {@code troupe.login.authentication} has its name.
+ * A plug-in that authenticates users. It is found by {@link java.util.ServiceLoader}, and used if
+ * {@code troupe.login.authentication} lists its name.
  */
 public interface Authentication {
   String name();
 
   /**
-   * Called once, as the node starts. It should not wait for a server: the node has to start
-   * without.
+   * Initializes the plug-in once, at node startup. It should not wait for a server, because the
+   * node must be able to start without one.
    *
-   * @param config all of the node's; a plug-in of one's own has its section outside of {@code
+   * @param config the node's whole configuration; a custom plug-in keeps its section outside {@code
    *     troupe}
-   * @throws IllegalArgumentException with a line that names the wrong setting; the node does not
-   *     start then, as with an IOException
+   * @throws IllegalArgumentException with a one-line message that names the invalid setting; like
+   *     an IOException, it prevents the node from starting
    */
   Check open(Config config) throws IOException;
 
-  /** Called by many threads at once. It may block: the caller waits for 15 s in all. */
+  /**
+   * Verifies credentials. Called concurrently by many threads. It may block; the whole login times
+   * out after 15 s.
+   */
   interface Check {
     /**
-     * Looks at a proof.
+     * Verifies a credential.
      *
-     * @throws IOException where it cannot tell now; the message is logged, and has no secret
+     * @throws IOException if verification is currently impossible; the message is logged and must
+     *     contain no secret
      */
     Verdict of(Proof proof, Instant now) throws IOException;
   }

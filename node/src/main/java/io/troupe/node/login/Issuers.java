@@ -22,17 +22,17 @@ import javax.net.ssl.X509TrustManager;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * Authorities other than the cluster's, as a file of PEM names them.
+ * A trust store of external certificate authorities, read from a PEM file.
  *
- * @param rules the JDK's for paths of certificates that end at one of them
- * @param revoked the lists in that file, which count as they are: the operator has put them there
+ * @param rules the JDK's validator for certificate paths that end at one of these CAs
+ * @param revoked the CRLs in the file, which are not verified because the operator supplied them
  */
 public record Issuers(X509TrustManager rules, List<CRL> revoked) {
   private static final Pattern LIST =
       Pattern.compile("-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----");
   private static final Pattern REST_OF_LIST = Pattern.compile("BEGIN X509 CRL|[\\x00-\\x08]");
 
-  /** Throws with a line that names the file. */
+  /** Reads a PEM file. The message of any exception names the file. */
   public static Issuers read(Path file) throws IOException {
     if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
       throw new IOException("cannot read the CA certificates in " + file);
@@ -53,7 +53,10 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
     }
   }
 
-  /** One that was passed over would let in whom it names. */
+  /**
+   * Parses all CRLs and rejects a malformed one, because skipping it would admit revoked
+   * certificates.
+   */
   private static List<CRL> lists(String text) throws GeneralSecurityException {
     List<CRL> lists = new ArrayList<>();
     for (Matcher m = LIST.matcher(text); m.find(); ) {
@@ -69,7 +72,7 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
     return lists;
   }
 
-  /** Without those that are revoked, and all below them. */
+  /** Removes revoked CAs and their subordinate CAs. */
   private static List<X509Certificate> believed(List<X509Certificate> all, List<CRL> revoked) {
     List<X509Certificate> left = new ArrayList<>(all);
     Set<X500Principal> gone = new HashSet<>();

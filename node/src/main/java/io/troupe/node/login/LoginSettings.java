@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What {@code troupe.login} says to all plug-ins alike; application.conf explains each.
+ * The settings in {@code troupe.login} that apply to all plug-ins. Each is documented in
+ * application.conf.
  *
- * @param authentication names of plug-ins; none where logins are off
- * @param volume empty for all
+ * @param authentication the names of the plug-ins; empty if logins are disabled
+ * @param volume the volume that login keys are restricted to; empty for all volumes
  */
 public record LoginSettings(
     List<String> authentication,
@@ -42,7 +43,7 @@ public record LoginSettings(
     }
   }
 
-  /** Of all of a node's settings. */
+  /** Reads the settings from a node's whole configuration. */
   public static LoginSettings of(Config config) {
     Config c = config.getConfig(SECTION);
     return new LoginSettings(
@@ -55,7 +56,7 @@ public record LoginSettings(
         text(config, "plugins").map(Path::of));
   }
 
-  /** The values of a key below the section, which are separated by commas or spaces. */
+  /** Returns the comma- or space-separated values of a key in the section. */
   public static List<String> names(Config config, String key) {
     return Arrays.stream(config.getString(SECTION + "." + key).split("[,\\s]+", -1))
         .filter(name -> !name.isEmpty())
@@ -63,12 +64,12 @@ public record LoginSettings(
         .toList();
   }
 
-  /** Of a key below the section; empty where its value is. */
+  /** Returns the value of a key in the section, or empty if it is the empty string. */
   public static Optional<String> text(Config config, String key) {
     return Optional.of(config.getString(SECTION + "." + key)).filter(value -> !value.isEmpty());
   }
 
-  /** The same of one that has to be set. */
+  /** Returns the value of a key in the section, or throws if it is the empty string. */
   public static String required(Config config, String key) {
     return text(config, key)
         .orElseThrow(() -> new IllegalArgumentException(SECTION + "." + key + " must be set"));

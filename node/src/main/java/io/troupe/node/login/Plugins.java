@@ -15,16 +15,18 @@ import java.util.ServiceLoader;
 import java.util.function.Function;
 
 /**
- * The plug-ins that the settings name, opened. Their jars stay open until the process ends.
+ * The configured login plug-ins, initialized. Their jars stay open until the process exits.
  *
- * @param checks in the order in which they are asked
+ * @param checks the authenticators, in the order in which they are tried
  */
 public record Plugins(List<Authentication.Check> checks, UserMapping.Accounts accounts) {
   public Plugins {
     checks = List.copyOf(checks);
   }
 
-  /** Throws with a line that says which is missing, or what it lacks. */
+  /**
+   * Loads the plug-ins, or throws with a message that names the missing plug-in or what it needs.
+   */
   public static Plugins open(Config config) throws IOException {
     LoginSettings settings = LoginSettings.of(config);
     ClassLoader classes =

@@ -3,9 +3,9 @@ package io.troupe.node.login;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
-/** What somebody shows to log in. Nothing secret is in its {@code toString}. */
+/** A login credential. Its {@code toString} reveals no secret. */
 public sealed interface Proof {
-  /** Neither is empty. */
+  /** A user name and password, both non-empty. */
   record Password(String user, String password) implements Proof {
     @Override
     public String toString() {
@@ -13,7 +13,7 @@ public sealed interface Proof {
     }
   }
 
-  /** Any text. */
+  /** A bearer token, which may be any text. */
   record Token(String text) implements Proof {
     @Override
     public String toString() {
@@ -22,9 +22,10 @@ public sealed interface Proof {
   }
 
   /**
-   * The caller has the private key of the first. Who has issued it is <b>not</b> checked yet.
+   * A client certificate chain. The caller has the private key of the first certificate, but its
+   * issuer has <b>not</b> been verified.
    *
-   * @param chain at least one
+   * @param chain at least one certificate
    */
   record Certificate(List<X509Certificate> chain) implements Proof {
     public Certificate {

@@ -11,15 +11,17 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
-/** How plug-ins reach the servers that they ask: with TLS, or on this machine. */
+/**
+ * Helps plug-ins to connect to their servers securely: with TLS, or over the loopback interface.
+ */
 public final class Servers {
   private Servers() {}
 
   /**
-   * An address that nobody can listen in on.
+   * Parses a URL, which must use TLS or a loopback address.
    *
-   * @param what is called so in the line that says why it is not
-   * @param plain the scheme without TLS, which an s makes the one with
+   * @param what the name of the value in error messages
+   * @param plain the scheme without TLS; appending "s" gives the scheme with TLS
    */
   public static URI address(String what, String text, String plain) {
     try {
@@ -38,7 +40,7 @@ public final class Servers {
             .formatted(what, plain));
   }
 
-  /** Without a look-up, which could tell something else later. */
+  /** Decides without a DNS lookup, whose result could change later. */
   private static boolean isLoopback(String host) {
     try {
       return host.equals("localhost") || InetAddress.ofLiteral(host).isLoopbackAddress();
@@ -47,7 +49,10 @@ public final class Servers {
     }
   }
 
-  /** Believes {@code troupe.login.server-authorities}, or else whom Java believes. */
+  /**
+   * Returns a context that trusts {@code troupe.login.server-authorities} if set, and otherwise
+   * Java's default trust store.
+   */
   public static SSLContext tls(Config config) throws IOException {
     Optional<Path> file = LoginSettings.text(config, "server-authorities").map(Path::of);
     try {

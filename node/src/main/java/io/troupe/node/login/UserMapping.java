@@ -5,23 +5,27 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * A plug-in that tells which numbers a user has in the cluster. It is found by {@link
- * java.util.ServiceLoader}, and used where {@code troupe.login.mapping} is its name.
+ * A plug-in that maps a user name to a uid and groups in the cluster. It is found by {@link
+ * java.util.ServiceLoader}, and used if {@code troupe.login.mapping} is its name.
  */
 public interface UserMapping {
   String name();
 
-  /** As {@link Authentication#open}. */
+  /** Initializes the plug-in, with the same contract as {@link Authentication#open}. */
   Accounts open(Config config) throws IOException;
 
-  /** Called by many threads at once. It may block: the caller waits for 15 s in all. */
+  /**
+   * Looks up accounts. Called concurrently by many threads. It may block; the whole login times out
+   * after 15 s.
+   */
   interface Accounts {
     /**
-     * Empty for who is unknown. Keys are listed and withdrawn by the name, so another spelling of
-     * it has to be unknown, too.
+     * Returns a user's ids, or empty for an unknown user. Keys are listed and revoked by name, so
+     * other spellings of a name must be treated as unknown.
      *
-     * @param user who has proven to be that; may have any character but controls
-     * @throws IOException where it cannot tell now; the message is logged, and has no secret
+     * @param user the authenticated name, which may contain any character except control characters
+     * @throws IOException if the lookup is currently impossible; the message is logged and must
+     *     contain no secret
      */
     Optional<UserIds> of(String user) throws IOException;
   }

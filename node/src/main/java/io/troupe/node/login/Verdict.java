@@ -1,18 +1,18 @@
 package io.troupe.node.login;
 
-/** What an {@link Authentication} makes of a proof. */
+/** The result of verifying a credential with an {@link Authentication}. */
 public sealed interface Verdict {
-  /** The caller is that user. */
+  /** The caller is authenticated as this user. */
   record Proven(String user) implements Verdict {}
 
   /**
-   * The proof does not count.
+   * The credential is rejected.
    *
-   * @param why a line without secrets, for the log and for the caller. Who has tried a password is
-   *     not told it, so it may say that the user is unknown
+   * @param why a one-line reason without secrets, for the log and the caller. For a password it is
+   *     only logged, so it may state that the user is unknown
    */
   record Refused(String why) implements Verdict {}
 
-  /** The plug-in takes no proofs of that kind. */
+  /** The plug-in does not handle this type of credential. */
   record OtherKind() implements Verdict {}
 }

@@ -1,8 +1,8 @@
 /**
- * What plug-ins for logins are written against: an {@link io.troupe.node.login.Authentication} says
- * who somebody is, a {@link io.troupe.node.login.UserMapping} which numbers that user has. Those
- * that come with Troupe lie in the packages below. Only nodes with role dir load them; all others
- * see no more than the key that results.
+ * The API for login plug-ins: an {@link io.troupe.node.login.Authentication} identifies a user, and
+ * a {@link io.troupe.node.login.UserMapping} supplies that user's uid and groups. The built-in
+ * plug-ins are in the subpackages. Only nodes with role dir load plug-ins; other nodes see only the
+ * resulting key.
  */
 @NullMarked
 package io.troupe.node.login;

@@ -24,13 +24,13 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/** Serves a node's figures at {@code http://HOST:PORT/metrics}. */
+/** Serves a node's metrics at {@code http://HOST:PORT/metrics}. */
 public final class Metrics implements AutoCloseable {
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final WarningCounter warnings;
   private final HTTPServer server;
 
-  /** What the figures are read from, whenever somebody asks. */
+  /** The sources that are read at each scrape. */
   public record Sources(
       NodeId node,
       Supplier<DirectoryView> cluster,
@@ -65,10 +65,10 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * Serves from now on.
+   * Starts the HTTP server.
    *
-   * @param address {@code HOST:PORT}; port 0 takes a free one
-   * @throws ConfigurationException where it cannot listen there
+   * @param address {@code HOST:PORT}; port 0 selects a free port
+   * @throws ConfigurationException if the address is invalid or cannot be bound
    */
   public static Metrics serve(String address, Sources sources) {
     int colon = address.lastIndexOf(':');

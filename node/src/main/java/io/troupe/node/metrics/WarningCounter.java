@@ -12,7 +12,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 
-/** Counts the warnings and errors of the log by their event: all that a person should look at. */
+/**
+ * Counts logged warnings and errors by event name, which covers everything that needs an operator's
+ * attention.
+ */
 final class WarningCounter extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private static final Pattern EVENT = Pattern.compile("\\bevent=([a-z0-9-]{1,60})");
 

@@ -1,4 +1,4 @@
-/** What monitoring asks a node: figures for Prometheus. */
+/** A node's Prometheus metrics. */
 @NullMarked
 package io.troupe.node.metrics;
 

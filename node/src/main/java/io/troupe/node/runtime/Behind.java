@@ -15,14 +15,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * How far a node is with what it has missed while it was away.
+ * A node's progress in catching up on the changes that it missed while offline.
  *
- * @param partitions how many of those that it keeps with others lack changes; the directory counts
- *     as one
- * @param percent of what it lacked, about, where it has the least
+ * @param partitions the number of replicated groups in which it lags, including the DIR
+ * @param percent the approximate progress in the group that is furthest behind
  */
 public record Behind(long partitions, int percent) {
-  /** Of what is removed nobody needs anything, and those who kept it may be gone. */
+  /**
+   * Computes the status, ignoring volumes that are being removed: their data is not needed, and
+   * their other members may be gone.
+   */
   static Behind of(DirectoryView view, NodeId node, List<GroupProgress> members) {
     Map<GroupId, PartitionRecord> needed = new HashMap<>();
     view.keepers().ifPresent(k -> needed.put(GroupIds.DIRECTORY, k));
@@ -34,7 +36,7 @@ public record Behind(long partitions, int percent) {
     List<GroupProgress> lacking =
         members.stream().filter(m -> !m.complete() && needed.containsKey(m.group())).toList();
     Set<GroupId> begun = members.stream().map(GroupProgress::group).collect(Collectors.toSet());
-    // One that has not begun yet lacks whatever there is.
+    // A member that has not started yet counts as fully behind.
     long unknown =
         needed.entrySet().stream()
             .filter(e -> e.getValue().isReplicated() && e.getValue().members().contains(node))

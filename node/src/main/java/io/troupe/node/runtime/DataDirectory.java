@@ -25,30 +25,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory that a node owns, held by a lock for as long as the node runs.
+ * The directory that a node owns, locked for as long as the node runs.
  *
  * <pre>
- *   node.id        the node's uuid as text, written once
+ *   node.id        the node's UUID as text, written once
  *   node.lock      locked while a process owns the directory
  *   format         see {@link DataFormat}
- *   first-start    until the node was a member of a cluster, see {@link FirstStart}
+ *   first-start    exists until the node has joined a cluster, see {@link FirstStart}
  *   lsm/           the LSM store: journal, metadata, object index
- *   lsm/owner      whose that is, see {@link Owner}
+ *   lsm/owner      the node that owns the LSM store, see {@link Owner}
  *   objects/       the object store's segments
- *   objects/owner  the same
- *   key.pem, authority.pem, keys, token.used, access.conf  see {@link Enrolment} and {@link NodeKeys}
- *   peers, address, cluster.id, fenced  see {@link Peers}
+ *   objects/owner  the node that owns the object store
+ *   key.pem, authority.pem, keys, token.used, access.conf
+ *                  see {@link Enrolment} and {@link NodeKeys}
+ *   peers, address, cluster.id, fenced
+ *                  see {@link Peers}
  * </pre>
  *
- * <p>Where a part is missing or another's the directory is not opened, and nothing in it is
- * changed. The order of writing makes that tell a loss from a first start that was interrupted:
- * {@code lsm/owner}, the store, then {@code node.id}; {@code objects/owner}, then what the store's
- * owner says of it.
+ * <p>If a part is missing or belongs to another node, opening fails and changes nothing. The write
+ * order distinguishes a loss from an interrupted first start: {@code lsm/owner}, the store, then
+ * {@code node.id}; and {@code objects/owner} before the reference to it in {@code lsm/owner}.
  */
 public final class DataDirectory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
-  /** Gives something up that is lost for good; its value is the uuid that the message names. */
+  /**
+   * The setting that accepts the permanent loss of a store. Its value is the UUID in the error
+   * message.
+   */
   static final String GIVE_UP = "troupe.node.give-up";
 
   private static final String NAME = "node.id";
@@ -68,32 +72,32 @@ public final class DataDirectory implements AutoCloseable {
     this.lockFile = lockFile;
   }
 
-  /** As {@link #open(Path, boolean, String)}, for a node that keeps no content of files. */
+  /** Like {@link #open(Path, boolean, String)}, for a node that stores no file data. */
   public static DataDirectory open(Path path) throws IOException {
     return open(path, false, "");
   }
 
   /**
-   * Makes the directory where it does not exist, and takes it.
+   * Creates the directory if necessary, and locks it.
    *
-   * @param osd whether the content of files is to be there, too
-   * @param giveUp the uuid of what is lost and is to be done without; empty: nothing is
-   * @throws IOException if it cannot be made, is another process's, or a part of it is missing or
-   *     belongs to another node
+   * @param osd whether the object store is required too
+   * @param giveUp the UUID of a lost part to continue without, or an empty string
+   * @throws IOException if the directory cannot be created, is locked by another process, or has a
+   *     part that is missing or belongs to another node
    */
   public static DataDirectory open(Path path, boolean osd, String giveUp) throws IOException {
     Path root = path.toAbsolutePath().normalize();
     try {
       return take(root, osd, giveUp);
     } catch (IOException e) {
-      // Of a full disk, say, the system names no file.
+      // Some errors, such as a full disk, name no file.
       throw String.valueOf(e.getMessage()).contains(root.toString())
           ? e
           : new IOException("cannot use the data directory " + root + ": " + why(e), e);
     }
   }
 
-  /** Of a directory above it, Java says with these two only which one that is. */
+  /** Adds a reason to the two exceptions whose message is only the path of a parent directory. */
   private static String why(IOException e) {
     return switch (e) {
       case AccessDeniedException a -> "permission denied: " + a.getFile();
@@ -140,7 +144,7 @@ public final class DataDirectory implements AutoCloseable {
     Verdict verdict = parts.node();
     if (verdict instanceof Verdict.Refuse refused) {
       check(refused, root, giveUp, "as a new node");
-      // The name goes last: until then the next start finds the same loss.
+      // Move node.id last, so that a restart before then detects the same loss.
       setAside(parts.objects());
       setAside(parts.lsm());
       Files.move(root.resolve(NAME), free(root, NAME + "." + SET_ASIDE));
@@ -168,7 +172,7 @@ public final class DataDirectory implements AutoCloseable {
     return node;
   }
 
-  /** Throws unless it is to be given up. */
+  /** Throws unless the operator has accepted this loss. */
   private static void check(Verdict.Refuse refused, Path root, String giveUp, String then)
       throws IOException {
     Optional<String> lost = refused.lost().map(UUID::toString);
@@ -225,7 +229,7 @@ public final class DataDirectory implements AutoCloseable {
     return new Part(path, true, filled, Owner.read(path));
   }
 
-  /** Keeps what is there in a directory beside, on the same disk. */
+  /** Moves a store's files into a new subdirectory, on the same disk. */
   private static void setAside(Part part) throws IOException {
     if (!part.there()) {
       return;
@@ -259,11 +263,11 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * The store was opened, so that it is there from now on: notes which parts belong together. To be
-   * called before others hear of the node, and before the content of files is opened.
+   * Records which parts belong together. Call it after the LSM store has been opened, but before
+   * the node joins the cluster or opens its object store.
    *
-   * @param knowsContent whether the store knows of content of files
-   * @throws IOException if it cannot be noted, or that content is missing
+   * @param knowsContent whether the LSM store refers to file data
+   * @throws IOException if the markers cannot be written, or that file data is missing
    */
   public void settle(boolean osd, boolean knowsContent) throws IOException {
     DataParts parts = look(root);
@@ -276,7 +280,8 @@ public final class DataDirectory implements AutoCloseable {
       if (parts.name().isEmpty() || parts.lsm().owner().isPresent()) {
         throw e;
       }
-      // As up to 1ef71b5. Where the disk is full the node has to run for files to be deleted.
+      // Continue without markers, like release 0.1. On a full disk the node must run so that files
+      // can be deleted.
       LOG.warn("data={} event=owner-not-written cause={}", root, e.toString());
     }
   }

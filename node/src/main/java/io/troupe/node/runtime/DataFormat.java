@@ -6,10 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The number of the form in which a data directory is written, in its file {@code format}: 1 (no
- * such file) up to commit 1ef71b5, 2 since serialized records have lengths, 3 since files move from
- * one OSD to another. Every earlier one is read, and goes on in the newest; a later one is left
- * alone.
+ * The format version of a data directory, stored in its file {@code format}. Version 1 has no such
+ * file, version 2 prefixes serialized records with their length, and version 3 adds file migration
+ * between OSDs. Older formats are read and upgraded; a newer format is refused and left unchanged.
  */
 final class DataFormat {
   static final int NEWEST = 3;
@@ -20,9 +19,9 @@ final class DataFormat {
   private DataFormat() {}
 
   /**
-   * Looks before anything is changed.
+   * Checks the format, before anything is modified.
    *
-   * @throws IOException where the directory was written by a later version
+   * @throws IOException if a later version wrote the directory
    */
   static void check(Path root) throws IOException {
     Path file = root.resolve(NAME);
@@ -41,7 +40,9 @@ final class DataFormat {
     }
   }
 
-  /** From now on what is written needs this version, or a later one. */
+  /**
+   * Records the newest format. From then on, the directory requires this version or a later one.
+   */
   static void begin(Path root) throws IOException {
     Path file = root.resolve(NAME);
     String newest = NEWEST + "\n";

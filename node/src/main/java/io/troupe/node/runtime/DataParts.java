@@ -8,18 +8,18 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What the parts of a data directory say of themselves, and whether they belong together. A node
- * that has lost one of them, and went on under its name, would answer for what it has forgotten:
- * with zeros for files, with votes that contradict earlier ones. Without I/O.
+ * Decides whether the parts of a data directory are complete and belong together. A node that lost
+ * a part but kept its id would return zeros for files, and cast votes that contradict its earlier
+ * ones. Performs no I/O.
  *
- * @param name the uuid in {@code node.id}
- * @param wasMember whether anything tells that the node was ever in a cluster with others
+ * @param name the UUID in {@code node.id}
+ * @param wasMember whether any file shows that the node has been in a cluster
  */
 record DataParts(Optional<NodeId> name, Part lsm, Part objects, boolean wasMember) {
   /**
-   * A directory with a store.
+   * The directory of a store.
    *
-   * @param filled whether there is more in it than an {@code owner}
+   * @param filled whether it contains more than an owner marker
    */
   record Part(Path path, boolean there, boolean filled, Optional<Owner> owner) {
     private String state() {
@@ -27,23 +27,24 @@ record DataParts(Optional<NodeId> name, Part lsm, Part objects, boolean wasMembe
     }
   }
 
-  /** What a start may do. */
+  /** How startup may proceed. */
   sealed interface Verdict {
-    /** It has never run. */
+    /** The node has never run. */
     record Begin() implements Verdict {}
 
-    /** All is there. */
+    /** All parts are present. */
     record Open(NodeId node) implements Verdict {}
 
     /**
-     * Something is missing.
+     * A part is missing or does not match.
      *
-     * @param lost what has to be given up by this name to go on; empty: that cannot be
+     * @param lost the id with which the operator can accept the loss; empty if the node cannot
+     *     continue
      */
     record Refuse(String why, Optional<UUID> lost) implements Verdict {}
   }
 
-  /** Whose the directory is: the name and the store have to agree. */
+  /** Determines the directory's node. The id file and the LSM store must agree. */
   Verdict node() {
     Optional<NodeId> told = lsm.owner().map(Owner::node);
     if (name.isPresent() && told.isPresent() && !told.equals(name)) {
@@ -53,7 +54,7 @@ record DataParts(Optional<NodeId> name, Part lsm, Part objects, boolean wasMembe
           name.map(NodeId::uuid));
     }
     if (name.isPresent()) {
-      // Up to 1ef71b5 a first start wrote the name first, and ended if its port was in use, say.
+      // Release 0.1 wrote node.id first, and could then fail, for example on a port in use.
       boolean neverRan = !wasMember && !objects.there();
       return lsm.filled() || neverRan
           ? new Verdict.Open(name.get())
@@ -81,7 +82,8 @@ record DataParts(Optional<NodeId> name, Part lsm, Part objects, boolean wasMembe
   }
 
   /**
-   * Whether the content of files is there that the store knows of, where neither says whose it is.
+   * Checks that the file data that the LSM store refers to exists, if neither store has an owner
+   * marker.
    */
   Verdict unmarkedContent(NodeId node) {
     return lsm.owner().isPresent() || objects.owner().isPresent() || objects.filled()
@@ -92,11 +94,12 @@ record DataParts(Optional<NodeId> name, Part lsm, Part objects, boolean wasMembe
             Optional.of(UUID.nameUUIDFromBytes((node + "/objects").getBytes(US_ASCII))));
   }
 
-  /** Whether the content of files is that which the store of the node knows. */
+  /** Checks that the object store is the one that the node's LSM store refers to. */
   Verdict content(NodeId node) {
     Optional<UUID> known = lsm.owner().flatMap(Owner::objects);
     Optional<Owner> found = objects.owner();
-    // A store that has an owner has noted what content there was, whatever the roles.
+    // An owner marker in the LSM store records any existing object store, whatever the node's
+    // roles.
     boolean expected = known.isPresent() || (lsm.owner().isPresent() && objects.filled());
     if (found.isPresent() && !found.get().node().equals(node)) {
       return new Verdict.Refuse(

@@ -8,11 +8,13 @@ import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 
 /**
- * How much this process reads from disks and writes to them, as the kernel counts it: for clients,
- * for other OSDs and for itself, but not what the page cache answers. Thread-safe.
+ * Measures this process's disk throughput from the kernel's counters. It includes I/O for clients,
+ * for other OSDs and for the node itself, but not page cache hits. Thread-safe.
  */
 final class DiskLoad {
-  /** Each change is told to all nodes, and a burst is over before they could act on it. */
+  /**
+   * Long, because each change is sent to all nodes, and a short burst ends before they could react.
+   */
   static final Duration INTERVAL = Duration.ofSeconds(10);
 
   private final Path counters;
@@ -22,9 +24,9 @@ final class DiskLoad {
   private int mibPerSecond;
 
   /**
-   * Begins to measure.
+   * Starts measuring.
    *
-   * @param counters as {@code /proc/self/io}; without them there is never any load
+   * @param counters a file such as {@code /proc/self/io}; if it is missing, the load is always zero
    */
   DiskLoad(Path counters, LongSupplier nanoTime) {
     this.counters = counters;
@@ -33,7 +35,7 @@ final class DiskLoad {
     this.bytes = read(counters);
   }
 
-  /** In the last interval that has ended. */
+  /** Returns the throughput in the last completed interval. */
   synchronized int mibPerSecond() {
     long now = nanoTime.getAsLong();
     if (now - lookedAt >= INTERVAL.toNanos()) {
@@ -55,7 +57,7 @@ final class DiskLoad {
               .mapToLong(l -> Long.parseLong(l.substring(l.indexOf(' ') + 1)))
               .sum());
     } catch (IOException e) {
-      return OptionalLong.empty(); // not every kernel keeps them
+      return OptionalLong.empty(); // not every kernel has these counters
     }
   }
 }

@@ -17,7 +17,7 @@ import java.util.Set;
 final class DurableFile {
   private DurableFile() {}
 
-  /** Durable when it returns; what was there before is replaced. */
+  /** Creates or replaces a file, which is durable on return. */
   static void write(Path directory, String name, String text) throws IOException {
     Path draft = directory.resolve(name + ".new");
     Files.deleteIfExists(draft);
@@ -36,7 +36,7 @@ final class DurableFile {
     syncDirectory(directory);
   }
 
-  /** Durable when it returns; its parent is there. */
+  /** Creates a directory durably. Its parent must exist. */
   static void makeDirectory(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       Files.createDirectory(directory, DataPermissions.DIRECTORY);
@@ -44,7 +44,7 @@ final class DurableFile {
     }
   }
 
-  /** Names in it are durable then. */
+  /** Makes a directory's entries durable. */
   static void syncDirectory(Path directory) throws IOException {
     try (FileChannel d = FileChannel.open(directory, READ)) {
       d.force(true);

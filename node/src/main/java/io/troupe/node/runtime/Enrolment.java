@@ -31,9 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node that starts comes by its key: it has it from earlier, is given one by its settings,
- * fetches one with a token that it was given or has asked for itself, or begins a cluster and its
- * authority. It goes without where it was in an open cluster, or its {@link Seeds} are open.
+ * Obtains the key of a starting node. The node reuses its stored key, uses a configured one,
+ * fetches one with a join token that it was given or requested itself, or bootstraps a cluster with
+ * a new CA. It runs without a key if its former cluster or its seeds ({@link Seeds}) are
+ * unauthenticated.
  */
 final class Enrolment {
   private static final Logger LOG = LoggerFactory.getLogger(Enrolment.class);
@@ -42,7 +43,7 @@ final class Enrolment {
   static final String AUTHORITY = "authority.pem";
   static final String LEDGER = "keys";
 
-  /** Has the secret of the one that was used up. */
+  /** The file with the secret of the token that was already redeemed. */
   private static final String TOKEN = "token.used";
 
   private static final String LIFETIME = "troupe.tls.lifetime";
@@ -58,7 +59,7 @@ final class Enrolment {
   private final FirstStart first;
   private final Seeds seeds;
 
-  /** What {@link #mode} has got of the seeds, for {@link #key}. */
+  /** The token that {@link #mode} obtained through the seeds, for use by {@link #key}. */
   private Optional<Token> invitation = Optional.empty();
 
   Enrolment(NodeOptions options, Path root, NodeId node) {
@@ -87,7 +88,10 @@ final class Enrolment {
     return KeyFile.of(options.config()).isPresent();
   }
 
-  /** To be asked before the store is opened; a new node may wait for its seeds here. */
+  /**
+   * Determines the security mode. Call it before the store is opened. A new node may wait for its
+   * seeds here.
+   */
   Mode mode() throws IOException {
     Optional<Mode> told = Mode.of(options.config());
     if (options.token().isPresent() && (told.equals(Optional.of(Mode.NONE)) || isGiven())) {
@@ -108,7 +112,7 @@ final class Enrolment {
     if (isNew && !beginsAlone()) {
       invitation = seeds.invitation();
     }
-    // A node that has lost its key does not go on without.
+    // A node that has lost its key must not fall back to no authentication.
     return invitation.isPresent() || has(LEDGER) || (isNew && beginsAlone()) ? Mode.TLS : Mode.NONE;
   }
 
@@ -120,7 +124,7 @@ final class Enrolment {
     return options.roles().contains(Role.DIR) && options.token().isEmpty() && seeds.areNone();
   }
 
-  /** A first start has made an authority and broken off, and this one is not to begin with that. */
+  /** Deletes the CA and keys of an interrupted first start, which this start must not use. */
   private void forgetFounding() throws IOException {
     for (String file : List.of(KEY, LEDGER, AUTHORITY)) {
       Files.deleteIfExists(root.resolve(file));
@@ -135,7 +139,7 @@ final class Enrolment {
         : Optional.empty();
   }
 
-  /** One that counts now, and is in its {@link #file}. */
+  /** Returns a currently valid key, which is stored in {@link #file}. */
   Key key() throws IOException {
     if (!isGiven()) {
       requireOwn(own);
@@ -146,11 +150,11 @@ final class Enrolment {
     if (isGiven()) {
       Key given = fitting(found.orElseThrow());
       if (Files.notExists(root.resolve(LEDGER))) {
-        DurableFile.write(root, LEDGER, ""); // by which it stays closed where its settings get lost
+        DurableFile.write(root, LEDGER, ""); // keeps the node secured even if its settings are lost
       }
       return given;
     }
-    // That of a node which was given up is not the key of who has its place.
+    // A node with a new id must not use the key of the lost node that it replaces.
     Optional<Key> key =
         found.filter(k -> k.bearer().filter(h -> h.name().equals(node.toString())).isPresent());
     Optional<Token> token =
@@ -178,8 +182,8 @@ final class Enrolment {
   }
 
   /**
-   * A node that was never given a token needs none later either: for more roles, after a long time,
-   * or in the place of one that was given up.
+   * Requests a token from a local CA if needed. A node that joined without a token thus needs none
+   * later either: for added roles, after its key has expired, or after getting a new id.
    */
   private Optional<Token> ownInvitation(Optional<Key> found, Optional<Key> key) throws IOException {
     boolean fits =
@@ -192,7 +196,10 @@ final class Enrolment {
         : seeds.awaitInvitation(local -> local.authorities().equals(found.get().authorities()));
   }
 
-  /** Who has put it there could make keys for the cluster. */
+  /**
+   * Rejects a key file that another user owns. A user who planted it could issue keys for the
+   * cluster.
+   */
   private static void requireOwn(KeyFile key) throws IOException {
     if (Files.exists(key.path()) && !key.isOf(Files.getOwner(Path.of("/proc/self")))) {
       throw new IOException(
@@ -202,7 +209,10 @@ final class Enrolment {
     }
   }
 
-  /** Who has the authority needs nobody, however long it was away. */
+  /**
+   * Issues the node's own key if needed. A node with the CA key depends on no other, however long
+   * it was offline.
+   */
   private Key issuedBy(Authority by, Optional<Key> had) throws IOException {
     Set<Role> roles = EnumSet.of(Role.DIR);
     roles.addAll(options.roles());
@@ -254,7 +264,7 @@ final class Enrolment {
     }
   }
 
-  /** A token may stay in the command line for ever. */
+  /** Redeems a token unless it was used before, so that it can stay on the command line. */
   private Optional<Key> invited(Token token, Optional<Key> had) throws IOException {
     boolean canGoOn = Files.exists(authority.path()) || had.filter(Enrolment::isValid).isPresent();
     Path used = root.resolve(TOKEN);
@@ -274,7 +284,10 @@ final class Enrolment {
     }
   }
 
-  /** Who has the key has the authority and the ledger, too. */
+  /**
+   * Fetches a key. Writes it after the CA key and the registry, so that its presence implies
+   * theirs.
+   */
   private Key fetch(Token token) throws IOException {
     if (!token.roles().containsAll(options.roles())) {
       throw new IOException(

@@ -5,15 +5,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Tells a data directory that has never been in a cluster from one that has. The file {@code
- * first-start} is written before the store is made, and counts until {@link Peers} notes a cluster:
- * so a store without it is of a cluster, also where an early version has noted none, and a start
- * that broke off in between has decided nothing.
+ * Distinguishes a data directory that has never been in a cluster from one that has. The file
+ * {@code first-start} is written before the store is created, and applies until {@link Peers}
+ * records a cluster. A store without the file therefore belongs to a cluster, even if an early
+ * version recorded none, and an interrupted first start commits to nothing.
  */
 final class FirstStart {
   private static final String NAME = "first-start";
 
-  /** What the file says where this node has made an authority. */
+  /** The file's content if this node has created a CA. */
   private static final String FOUNDS = "founds\n";
 
   private final Path root;
@@ -22,7 +22,10 @@ final class FirstStart {
     this.root = root;
   }
 
-  /** Whether the node is new; to be asked before its store is opened. */
+  /**
+   * Returns whether the node is new, and writes the marker if so. Call it before the store is
+   * opened.
+   */
   boolean begin() throws IOException {
     if (Peers.wasMember(root)) {
       end();
@@ -37,19 +40,19 @@ final class FirstStart {
     return true;
   }
 
-  /** Whether the keys that are there are of a cluster that has never begun. */
+  /** Whether the existing keys belong to a cluster whose bootstrap never finished. */
   boolean founds() throws IOException {
     return Files.exists(root.resolve(NAME)) && Files.readString(root.resolve(NAME)).equals(FOUNDS);
   }
 
-  /** Notes that, where the node is new. */
+  /** Records whether a new node has created a CA. */
   void founds(boolean does) throws IOException {
     if (Files.exists(root.resolve(NAME))) {
       DurableFile.write(root, NAME, does ? FOUNDS : "");
     }
   }
 
-  /** The node is a member. */
+  /** Removes the marker, because the node has joined a cluster. */
   void end() throws IOException {
     if (Files.exists(root.resolve(NAME))) {
       Files.deleteIfExists(root.resolve(NAME));

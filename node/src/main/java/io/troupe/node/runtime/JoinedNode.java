@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What replaces the join token of a node that has already joined its cluster.
+ * The stored state that replaces the join token once a node has joined its cluster.
  *
  * @param roles the roles in the node's key
  * @param peers the last known members; as seeds, they keep the node from starting a new cluster

@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 /**
  * The DIR, a partition or a replica set, as the catalog lists it.
  *
- * @param name for messages
- * @param role that its members need
- * @param log empty for the DIR
+ * @param name the name used in messages
+ * @param role the role that its members need
+ * @param log the id of its log; empty for the DIR
  */
 public record ListedGroup(
     String name,

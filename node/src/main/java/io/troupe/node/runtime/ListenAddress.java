@@ -12,16 +12,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The address by which others reach a node, looked at before anything is started there. */
+/**
+ * Determines the address at which other nodes reach this one, and checks it before anything starts.
+ */
 final class ListenAddress {
   private ListenAddress() {}
 
   /**
-   * What {@code troupe.node.host} comes to.
+   * Resolves {@code troupe.node.host}.
    *
-   * @param seeds through which it joins
-   * @param peers who were members when it last ran
-   * @throws IOException if no node can listen there
+   * @param seeds the nodes to join through
+   * @param peers the members when the node last ran
+   * @throws IOException if the node cannot listen at that address
    */
   static String of(Config config, List<String> seeds, List<String> peers) throws IOException {
     String host = host(config, seeds, peers);
@@ -41,7 +43,7 @@ final class ListenAddress {
     return host;
   }
 
-  /** Those of the seeds of a new node that are not the node itself, by whichever name. */
+  /** Returns the seeds of a new node, excluding the node itself under any name. */
   static List<String> others(Config config, List<String> seeds) throws IOException {
     InetSocketAddress own =
         new InetSocketAddress(host(config, seeds, List.of()), config.getInt("troupe.node.port"));
@@ -60,8 +62,8 @@ final class ListenAddress {
   }
 
   /**
-   * What the seeds call this node, if it is one of them: it answers to that name only, and the
-   * first of them has to know itself.
+   * Returns this node's host name in the seed list, if it is listed. A node answers to only one
+   * name, and the first seed must recognize itself.
    */
   private static Optional<String> named(List<String> seeds, int port) throws IOException {
     for (String seed : seeds) {
@@ -73,7 +75,10 @@ final class ListenAddress {
     return Optional.empty();
   }
 
-  /** Debian, for one, has the machine's own name stand for 127.0.1.1 in /etc/hosts. */
+  /**
+   * Rejects a loopback address if a seed is remote. Debian, for example, maps the host name to
+   * 127.0.1.1 in /etc/hosts.
+   */
   private static void requireNobodyElsewhere(String host, InetAddress own, List<String> seeds)
       throws IOException {
     for (String seed : seeds) {
@@ -88,7 +93,10 @@ final class ListenAddress {
     }
   }
 
-  /** Of addresses such as 127.0.0.2 each may be another node's. */
+  /**
+   * Whether a seed is this host. A literal such as 127.0.0.2 may belong to another node, so it must
+   * match an interface.
+   */
   private static boolean isOwn(InetSocketAddress seed) throws IOException {
     boolean isName = !seed.getHostString().matches("\\[.*|[0-9.]+");
     return isName

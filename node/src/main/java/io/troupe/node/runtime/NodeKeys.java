@@ -38,11 +38,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a running node does about keys: renews its own, keeps the ledger, and has an office. */
+/**
+ * Runs a node's key services: renewal of its own key, the key registry and, if it holds the CA key,
+ * the CA server.
+ */
 final class NodeKeys implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeKeys.class);
 
-  /** Settings by which a verb uses this node's key. */
+  /** The file with the settings that let a subcommand use this node's key. */
   private static final String ACCESS = "access.conf";
 
   private final Path root;
@@ -51,7 +54,7 @@ final class NodeKeys implements AutoCloseable {
   private final Security security;
   private final Optional<Ledger> ledger;
 
-  /** Empty where this node takes no logins. */
+  /** Empty if logins are disabled on this node. */
   private final Optional<Plugins> plugins;
 
   private final List<AutoCloseable> parts = new ArrayList<>();
@@ -72,7 +75,7 @@ final class NodeKeys implements AutoCloseable {
     this.plugins = plugins;
   }
 
-  /** Before the node has a port. */
+  /** Obtains the node's key, before the node opens its port. */
   static NodeKeys of(NodeOptions options, DataDirectory data) throws IOException {
     Optional<Plugins> plugins = plugins(options);
     Enrolment enrolment = new Enrolment(options, data.root(), data.node());
@@ -92,7 +95,10 @@ final class NodeKeys implements AutoCloseable {
     return new NodeKeys(data.root(), options.config(), enrolment, security, ledger, plugins);
   }
 
-  /** Nodes with other roles may have the same settings, and need nothing that these name. */
+  /**
+   * Loads the plug-ins only on DIR nodes. Other nodes may share the settings, but need nothing that
+   * they refer to.
+   */
   private static Optional<Plugins> plugins(NodeOptions options) throws IOException {
     Part.LOGIN.check(options.config());
     return options.roles().contains(Role.DIR) && LoginSettings.of(options.config()).isOn()
@@ -104,14 +110,14 @@ final class NodeKeys implements AutoCloseable {
     return security;
   }
 
-  /** 0 where it has none. */
+  /** Returns the CA server's port, or 0 if the node runs none. */
   int officePort() {
     return officePort;
   }
 
   /**
-   * Before the node is a member: it may wait for others for longer than its key lasts, and these
-   * may have to be invited first.
+   * Starts the services before the node joins. It may wait for other nodes beyond its key's
+   * lifetime, and those may first need a token.
    */
   void start(ActorSystem<?> system) throws IOException {
     String address = ClusterNode.addressOf(system);
@@ -152,7 +158,7 @@ final class NodeKeys implements AutoCloseable {
     }
   }
 
-  /** Returns on which port; 0 where it takes none. */
+  /** Starts the login server and returns its port, or 0 if logins are disabled. */
   private int takeLogins(
       ActorSystem<?> system, Authority authority, Ledger ledger, Clerk.Members members)
       throws IOException {
@@ -195,7 +201,9 @@ final class NodeKeys implements AutoCloseable {
     }
   }
 
-  /** A full disk, or a user without a home, does not keep a node from starting. */
+  /**
+   * Only logs failures, so that a full disk or a missing home directory does not prevent startup.
+   */
   private void noteAccess(String address, String text) {
     for (Path file :
         List.of(root.resolve(ACCESS), LocalNodes.file(config, address).toAbsolutePath())) {
@@ -217,7 +225,7 @@ final class NodeKeys implements AutoCloseable {
     }
   }
 
-  /** Why a node has not been let in, where keys are why. */
+  /** Returns why the seeds refuse this node, if the cause is its key. */
   Optional<String> whyRefused(List<String> seeds) {
     return seeds.stream()
         .flatMap(

@@ -10,12 +10,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a node is started with.
+ * The startup parameters of a node.
  *
- * @param seeds {@code host} or {@code host:port} of nodes of the cluster; empty: the node begins
- *     one
- * @param config complete and checked
- * @param token by which it fetches a key, where it needs one
+ * @param seeds {@code host} or {@code host:port} of nodes of the cluster; empty to bootstrap a
+ *     cluster
+ * @param config the complete, validated configuration
+ * @param token the token with which the node fetches a key, if it needs one
  */
 public record NodeOptions(
     Set<Role> roles, Path data, List<String> seeds, Config config, Optional<Token> token) {
@@ -27,7 +27,7 @@ public record NodeOptions(
     }
   }
 
-  /** Of one that was not invited. */
+  /** Creates options without a join token. */
   public NodeOptions(Set<Role> roles, Path data, List<String> seeds, Config config) {
     this(roles, data, seeds, config, Optional.empty());
   }

@@ -86,8 +86,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running node. Started in the order in which its parts need each other, stopped in the reverse:
- * mounts first, so that what they still write finds everything else there.
+ * A running node. Its components start in dependency order and stop in reverse. Mounts stop first,
+ * so that their last writes still find all services running.
  */
 public final class NodeRuntime implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
@@ -186,7 +186,7 @@ public final class NodeRuntime implements AutoCloseable {
             peers.places(),
             peers,
             config);
-    // After an outage of all the others may be started much later.
+    // After a full outage, the other nodes may be started much later.
     Duration limit = known.isEmpty() ? config.getDuration("troupe.node.join-timeout") : FOREVER;
     NodeKeys keys = NodeKeys.of(options, data);
     Optional<ActorSystem<SpawnProtocol.Command>> system = Optional.empty();
@@ -229,7 +229,7 @@ public final class NodeRuntime implements AutoCloseable {
   private static void openStore(ActorSystem<?> system, DataDirectory data, Set<Role> roles) {
     Store store = LsmStores.get(system).store();
     if (roles.contains(Role.DIR)) {
-      // What is damaged of it has to end the node here: the entity would try for ever to read it.
+      // Fail here if the DIR's state is corrupt, because its entity would retry the read forever.
       var unused = DirectoryStore.isEmpty(system);
     }
     store.setVolunteers(CarryingThread::takeLast);
@@ -289,7 +289,7 @@ public final class NodeRuntime implements AutoCloseable {
     Groups groups = Groups.start(system, data.node(), all, LsmStores.get(system).store());
     boolean keepsDirectory = directory.isReplicated() && options.roles().contains(Role.DIR);
     if (keepsDirectory) {
-      // Without a limit: a cluster that begins waits for people to start the other nodes.
+      // No timeout: a new cluster waits for the operator to start the other nodes.
       Startup.await(system, data.node(), directory.takePart(all, groups));
     }
     mrc.ifPresent(m -> m.started(all, groups));
@@ -306,7 +306,7 @@ public final class NodeRuntime implements AutoCloseable {
     RangeCopier copier = new RangeCopier(system, all);
     osd.ifPresent(o -> o.copiesBy(copier::copy));
     Optional<TroupeClient> client = Optional.empty();
-    // It costs nothing, so that the command line can talk to whichever node it knows.
+    // Every node runs this cheap actor, so that the command line can connect to any node.
     ActorRef<RelayCommand> gateway =
         system.systemActorOf(
             GatewayActor.create(all),
@@ -321,12 +321,12 @@ public final class NodeRuntime implements AutoCloseable {
           security
               .key()
               .ifPresent(key -> security.tellGuests(new Signpost(data.node(), r.port()).encode()));
-          system.getWhenTerminated().thenRun(r::close); // also where this start fails
+          system.getWhenTerminated().thenRun(r::close); // also if this start fails
         });
     if (options.roles().contains(Role.GATEWAY)) {
       client = Optional.of(TroupeClient.inProcess(system, all));
     }
-    // After an outage of all, too, it waits for people to start a majority.
+    // After a full outage, the node also waits for the operator to start a majority.
     boolean wasMember = !peers.read().isEmpty();
     Startup.awaitRegistered(
         system, data.node(), osd.isPresent(), keepsDirectory || wasMember ? FOREVER : READY_LIMIT);
@@ -341,12 +341,15 @@ public final class NodeRuntime implements AutoCloseable {
         .withMetrics(config);
   }
 
-  /** The store's sizes follow the disk: a small one must not be filled by empty log segments. */
+  /**
+   * Adds the store's settings, scaled to the disk so that empty log segments do not fill a small
+   * one.
+   */
   static Config withStore(Config config, DataDirectory data, String host) throws IOException {
     Map<String, Object> decided = new HashMap<>();
     decided.put("troupe.node.host", host);
     decided.put("lsm-journal.directory", data.lsm().toString());
-    // Of all that is in the store only the MRC's changes wait for an interval.
+    // Only the MRC's changes use interval durability.
     decided.put(
         "lsm-journal.store.sync-interval",
         MetadataDurability.syncInterval(config.getConfig("troupe.mrc")));
@@ -360,7 +363,7 @@ public final class NodeRuntime implements AutoCloseable {
     return ConfigFactory.parseMap(decided).withFallback(config);
   }
 
-  /** What is out of range is told before anything is started. */
+  /** Reports invalid settings before anything is started. */
   private static void checkSettings(NodeOptions options) {
     Set<Part> parts =
         EnumSet.of(Part.NODE, Part.SECURITY, Part.LEASES, Part.DIRECTORY, Part.DURABILITY);
@@ -389,9 +392,9 @@ public final class NodeRuntime implements AutoCloseable {
     try {
       var disk = java.nio.file.Files.getFileStore(data.root());
       long capacity = osd.isPresent() ? osd.get().capacityBytes() : disk.getTotalSpace();
-      // Who cannot write is given no new files.
+      // A node that cannot write must get no new files.
       long free = store.free(osd.isPresent() ? osd.get().freeBytes() : disk.getUsableSpace());
-      // An OSD without its stream is none yet.
+      // Advertise role osd only once the object stream is listening.
       List<Role> roles =
           options.roles().stream()
               .filter(r -> r != Role.OSD || endpoint.isPresent())
@@ -419,7 +422,7 @@ public final class NodeRuntime implements AutoCloseable {
     }
   }
 
-  /** Figures for monitoring, where {@code troupe.node.metrics} says so. */
+  /** Starts the metrics server if {@code troupe.node.metrics} is set. */
   private NodeRuntime withMetrics(Config config) {
     String address = config.getString("troupe.node.metrics");
     if (!address.isEmpty()) {
@@ -447,12 +450,12 @@ public final class NodeRuntime implements AutoCloseable {
     return data.node();
   }
 
-  /** What it lacks of the partitions that it keeps with others. */
+  /** Returns how far this node lags in its replicated groups. */
   public Behind behind() {
     return Behind.of(Registry.get(system).view(), node(), groups.progress());
   }
 
-  /** The sets of OSDs of which it keeps a copy, or is to. */
+  /** Returns the replica sets that this node belongs to or is joining. */
   public Set<Integer> sets() {
     return Registry.get(system).view().setsOf(node()).stream()
         .map(OsdSet::number)
@@ -460,8 +463,8 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   /**
-   * Those of which it has all content now, as their masters told the directory lately; none where
-   * that does not answer.
+   * Returns the sets in which this node's replica is complete, according to the masters' latest
+   * reports. Empty if the DIR does not answer.
    */
   public Set<Integer> wholeSets() {
     return partitions(DIRECTORY_LIMIT).stream()
@@ -488,7 +491,7 @@ public final class NodeRuntime implements AutoCloseable {
     }
   }
 
-  /** Whether it keeps anything together with other nodes. */
+  /** Whether this node is a member of any replicated group. */
   public boolean keepsWithOthers() {
     return !groups.progress().isEmpty();
   }
@@ -498,15 +501,15 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   /**
-   * Done when the node has to be closed though nobody asked for that: with the reason if something
-   * failed, with none if its last mount is gone.
+   * Completes when the node needs to be closed without a request: with the reason after a failure,
+   * or empty when its last mount is gone.
    */
   public CompletionStage<Optional<String>> whenEnded() {
     return ended;
   }
 
   /**
-   * The node's own client; ends with it.
+   * Returns the node's own client, which closes with the node.
    *
    * @throws IllegalStateException if the node has no role gateway
    */
@@ -571,7 +574,7 @@ public final class NodeRuntime implements AutoCloseable {
                 });
   }
 
-  /** Ends the node, too, when nothing is mounted any more. */
+  /** Makes the node terminate once all its volumes are unmounted. */
   public void endWhenUnmounted() {
     var unused =
         CompletableFuture.allOf(
@@ -607,7 +610,7 @@ public final class NodeRuntime implements AutoCloseable {
     keys.close();
     osd.ifPresent(OsdRole::stopServing);
     NodePort.of(system).ifPresent(NodePort::stopServing);
-    requests.ifPresent(RequestServer::close); // clients ask the others from now on
+    requests.ifPresent(RequestServer::close); // clients now use other nodes
     try {
       if (!ClusterNode.stop(system, STOP_LIMIT)) {
         LOG.warn("node={} event=stop-incomplete", data.node());

@@ -10,20 +10,21 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Whose a part of a data directory is, as it says itself in its file {@code owner}.
+ * The file {@code owner}, which identifies the node that a store in a data directory belongs to.
  *
  * <pre>
  *   node UUID
  *   objects UUID
  * </pre>
  *
- * @param objects names one content of {@code objects/}; the store in {@code lsm/} knows it, since
- *     its index is of use with that one only. Empty there while the node has never been an OSD
+ * @param objects identifies one instance of the object store. The LSM store records it too, because
+ *     its index is valid only for that instance; there it is empty if the node has never been an
+ *     OSD
  */
 record Owner(NodeId node, Optional<UUID> objects) {
   static final String FILE = "owner";
 
-  /** Empty where the part does not say. */
+  /** Reads a store's marker, or returns empty if it has none. */
   static Optional<Owner> read(Path part) throws IOException {
     Path file = part.resolve(FILE);
     String text;

@@ -29,14 +29,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The addresses of the other members, and the cluster's id, kept in files of the data directory: a
- * node finds its cluster again after a restart instead of beginning a second one, and joins no
- * other that has come to one of these addresses.
+ * Stores the other members' addresses and the cluster id in the data directory. After a restart,
+ * the node thus rejoins its cluster instead of bootstrapping a second one, and does not join
+ * another cluster that now uses one of these addresses.
  *
  * <pre>
- *   peers       HOST:PORT of each; with " gone" behind it if the node was alone when it last ran
- *   address     HOST:PORT of the node itself when it last ran
- *   cluster.id  a uuid
+ *   peers       HOST:PORT of each member, followed by " gone" if this node last ran alone
+ *   address     HOST:PORT of this node when it last ran
+ *   cluster.id  a UUID
  *   fenced      UUID HOST:PORT of each node that troupe recover has excluded
  * </pre>
  */
@@ -55,7 +55,7 @@ final class Peers implements ClusterMemory {
   private List<String> written;
   private volatile Map<NodeId, String> fenced;
 
-  /** Throws an {@link IOException} where the id is none. */
+  /** Reads the files, and throws an {@link IOException} if the cluster id is not a UUID. */
   Peers(Path directory) throws IOException {
     this.directory = directory;
     Path id = directory.resolve(CLUSTER);
@@ -71,7 +71,7 @@ final class Peers implements ClusterMemory {
     }
     this.written = lines(ADDRESSES);
     this.fenced = readFenced();
-    // Who has it forget its cluster moves it to another: what is at its old address is not meant.
+    // Deleting cluster.id moves the node to another cluster, so its old address no longer applies.
     this.own = cluster.isPresent() ? lines(OWN) : List.of();
     this.former =
         Stream.concat(
@@ -79,7 +79,7 @@ final class Peers implements ClusterMemory {
             .collect(toSet());
   }
 
-  /** Whether any of the files is there. */
+  /** Whether the files show that the node has been in a cluster. */
   static boolean wasMember(Path directory) {
     return Stream.of(ADDRESSES, CLUSTER, OWN).anyMatch(f -> Files.exists(directory.resolve(f)));
   }
@@ -138,8 +138,9 @@ final class Peers implements ClusterMemory {
   }
 
   /**
-   * Where to look for the cluster: at the others, and where this node itself ran last. Of one that
-   * was alone nobody else knows whether it still runs, so that this is a copy of its directory.
+   * Returns the addresses at which to look for the cluster: the peers, and this node's last
+   * address. For a single node, only the latter can reveal that it is still running and that this
+   * directory is a copy.
    */
   List<String> places() throws IOException {
     return Stream.concat(read().stream(), own.stream()).toList();
@@ -188,15 +189,16 @@ final class Peers implements ClusterMemory {
   }
 
   /**
-   * Writes down who is there.
+   * Records the current members.
    *
-   * @param isMember false where it leaves, or was taken out: then it sees nobody any more, and
-   *     needs them to join anew
+   * @param isMember false if this node is leaving or was evicted; it then sees no members, but
+   *     needs their addresses to rejoin
    */
   void note(List<String> others, boolean isMember) {
     List<String> lines = others;
     if (others.isEmpty()) {
-      // They may come back first, and have to be found then; but nobody is to wait for them.
+      // Keep departed peers, which may restart first, but mark them so that this node does not wait
+      // for them.
       lines = isMember ? written.stream().map(l -> address(l) + GONE).toList() : written;
     }
     if (!lines.equals(written) && isWritten(ADDRESSES, lines)) {
@@ -204,7 +206,6 @@ final class Peers implements ClusterMemory {
     }
   }
 
-  /** Writes down where this node runs. */
   void noteOwn(String address) {
     if (!own.equals(List.of(address))) {
       var unused = isWritten(OWN, List.of(address));

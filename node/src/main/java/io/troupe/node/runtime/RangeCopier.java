@@ -33,22 +33,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies ranges between files for clients that are elsewhere, by a client of this node that is made
- * for the first of them. Thread-safe.
+ * Copies ranges between files on behalf of remote clients, using an in-process client that is
+ * created on first use. Thread-safe.
  */
 final class RangeCopier implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RangeCopier.class);
   private static final int AT_ONCE = 4;
   private static final int PIECE_BYTES = 4 << 20;
 
-  /** The fsync of more may take longer than its client waits. */
+  /** Syncing more data could exceed the requesting client's timeout. */
   private static final long MOST_BYTES = 128 << 20;
 
-  /** A write that takes longer ends the client: it could try again, and land behind later ones. */
+  /**
+   * A write that exceeds this timeout closes the in-process client, whose retry could otherwise
+   * overwrite later writes.
+   */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
   /**
-   * What was sent by then an OSD begins within the rest of the limit, and nothing is written again.
+   * Ensures that an OSD starts a write already sent within the remainder of {@link
+   * ReplicaCommand.CopyRange#WRITE_LIMIT}, and that no write is replayed.
    */
   private static final Config SOON =
       ConfigFactory.parseString(
@@ -70,7 +74,7 @@ final class RangeCopier implements AutoCloseable {
     this.entities = entities;
   }
 
-  /** Returns at once. */
+  /** Starts a copy on a background thread. */
   void copy(FileId to, ReplicaCommand.CopyRange c) {
     if (!free.tryAcquire()) {
       c.replyTo()
@@ -161,7 +165,7 @@ final class RangeCopier implements AutoCloseable {
       }
       copied += await(fs.write(to, c.toOffset() + copied, piece.asSlice(0, read), false), PATIENCE);
     }
-    spare.add(piece); // not after a failure: it may still be in use
+    spare.add(piece); // not after a failure, when it may still be in use
     return copied;
   }
 

@@ -20,14 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node without a key learns of its seeds before it has a port: that they are open, or an
- * invitation, which it gets as {@code troupe invite} would. Blocks its caller.
+ * Probes the seeds of a node that has no key, before it opens its port. It either finds them
+ * unauthenticated, or obtains a join token as {@code troupe invite} would. Blocks its caller.
  */
 final class Seeds {
   private static final Logger LOG = LoggerFactory.getLogger(Seeds.class);
   private static final Duration LOOK_AGAIN = Duration.ofMillis(250);
 
-  /** It is used at once. */
+  /** Short, because the token is used immediately. */
   private static final String INVITATION_SECONDS = "120";
 
   private final NodeOptions options;
@@ -40,16 +40,17 @@ final class Seeds {
     return ListenAddress.others(options.config(), options.seeds());
   }
 
-  /** Whether it names no other node. */
+  /** Whether the seed list names no other node. */
   boolean areNone() throws IOException {
     return options.seeds().isEmpty() || others().isEmpty();
   }
 
   /**
-   * Waits until one of them answers. The first seed waits for nobody: the others wait for it.
+   * Waits until a seed answers. The first seed does not wait, because the others wait for it.
    *
-   * @return empty where the cluster is open, or begins so
-   * @throws IOException where it is closed to this node, or nobody answers in time
+   * @return a token, or empty if the cluster is or will be unauthenticated
+   * @throws IOException if the cluster is secured and no token is available, or no seed answers in
+   *     time
    */
   Optional<Token> invitation() throws IOException {
     List<String> others = others();
@@ -78,7 +79,7 @@ final class Seeds {
       }
       boolean isLate = System.nanoTime() - end >= 0;
       if (!closed.isEmpty()) {
-        // A node listens before its office is open.
+        // A node opens its port before its CA server.
         if (isLate || closed.stream().noneMatch(LocalNodes::isHere)) {
           throw refusedBy(closed.getFirst());
         }
@@ -99,7 +100,10 @@ final class Seeds {
     }
   }
 
-  /** Waits where a seed is on this machine: all may have been started at once. */
+  /**
+   * Requests a token, and retries if a seed is on this machine, because all nodes may be starting
+   * together.
+   */
   Optional<Token> awaitInvitation(Predicate<Key> isOfCluster) throws IOException {
     long end = System.nanoTime() + limit().toNanos();
     boolean waits = others().stream().anyMatch(LocalNodes::isHere);
@@ -115,7 +119,7 @@ final class Seeds {
     return options.config().getDuration("troupe.node.join-timeout");
   }
 
-  /** Of a node with role dir and such a key that this user runs on this machine. */
+  /** Requests a token from a DIR node with a matching key that this user runs on this machine. */
   private Optional<Token> invitation(Predicate<Key> isOfCluster) {
     for (Config local : LocalNodes.offices(options.config(), isOfCluster)) {
       String office = local.getString(LocalNodes.OFFICE);
@@ -141,7 +145,10 @@ final class Seeds {
     return Optional.empty();
   }
 
-  /** A closed one that is just ending hangs up as an open one does. */
+  /**
+   * Confirms an unauthenticated result, because a secured node that is stopping closes the
+   * connection in the same way.
+   */
   private static Probe.Seen look(String seed) {
     Probe.Seen seen = Probe.look(seed);
     return seen instanceof Probe.Seen.Open ? Probe.look(seed) : seen;

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeoutException;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * What a node waits for while it starts, perhaps for days. It is a member by then, and may be taken
- * out of the cluster: then it has to end, so that it is started anew.
+ * Waits for startup conditions, which may take days. The node is already a member and can be
+ * evicted meanwhile; the wait then fails, so that the node exits and can be restarted.
  */
 final class Startup {
   static final String TAKEN_OUT =
@@ -22,7 +22,7 @@ final class Startup {
 
   private Startup() {}
 
-  /** Why the node's ActorSystem has terminated by itself, and what to do. */
+  /** Returns why the node's ActorSystem has terminated by itself, and what to do. */
   static String whyEvicted(ActorSystem<?> system, NodeId node) {
     return FencedNodes.get(system).contains(node) ? FencedNodes.refusal(node) : TAKEN_OUT;
   }
@@ -68,7 +68,7 @@ final class Startup {
       try {
         registry.refresh().toCompletableFuture().get(200, TimeUnit.MILLISECONDS);
       } catch (TimeoutException | ExecutionException e) {
-        // Asked again until the limit.
+        // Retried until the deadline.
       }
     }
     throw new IllegalStateException(

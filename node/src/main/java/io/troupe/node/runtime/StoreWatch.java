@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Notices when a node can store nothing any more, and says so once. Thread-safe. */
+/** Detects when a node's store is full or has failed, and reports it once. Thread-safe. */
 final class StoreWatch {
   private static final Logger LOG = LoggerFactory.getLogger(StoreWatch.class);
 
@@ -18,9 +18,9 @@ final class StoreWatch {
   private final AtomicBoolean full = new AtomicBoolean();
 
   /**
-   * Watches from now on.
+   * Starts monitoring.
    *
-   * @param failed called, with a line for people, when only a new start can help
+   * @param failed receives a message for the operator after a failure that requires a restart
    */
   StoreWatch(Store store, Path directory, Consumer<String> failed) {
     this.store = store;
@@ -38,7 +38,7 @@ final class StoreWatch {
                                         .formatted(directory, cause.getMessage()))));
   }
 
-  /** What to tell people where a damaged store is behind a failure; empty where it is not. */
+  /** Returns a message for the operator if the failure was caused by store corruption. */
   static Optional<String> damage(Path directory, Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CorruptionException) {
@@ -52,10 +52,10 @@ final class StoreWatch {
   }
 
   /**
-   * What the node can still take in.
+   * Returns the space available for new data.
    *
-   * @param disk what is free for the content of files
-   * @return 0 where the store takes nothing new: deletions always find room
+   * @param disk the free space for file data
+   * @return 0 if the store accepts no new data; deletions always work
    */
   long free(long disk) {
     boolean room = disk > 0 && store.hasRoom();

@@ -37,7 +37,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * The data directory of a stopped node, opened to continue groups that have lost their majority.
+ * Recovers groups that have lost their majority, in the data directory of a stopped surviving node.
  */
 public final class Survivor implements AutoCloseable {
   private static final long CLOSE_SECONDS = 60;

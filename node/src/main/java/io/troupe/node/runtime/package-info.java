@@ -1,4 +1,4 @@
-/** A running node: its data directory, the roles it plays, start and stop in the right order. */
+/** A running node: its data directory, its roles, and the order of startup and shutdown. */
 @NullMarked
 package io.troupe.node.runtime;
 

@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** What programs commonly do to a file system: source trees, large files, logs and databases. */
+/**
+ * Runs common file system workloads to train the JVM: source trees, large files, logs and
+ * databases.
+ */
 public final class TrainingWorkload {
   private static final int BLOCK = 4096;
   private static final int MIB = 1 << 20;

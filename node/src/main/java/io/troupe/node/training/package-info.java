@@ -1,6 +1,6 @@
 /**
- * The workload that {@code bin/train} runs on a temporary mount. The JVM compiles later runs by the
- * profile of this one, and has to recompile code wherever they take a path that it has not seen.
+ * The workload that {@code bin/train} runs on a temporary mount. The JVM compiles later runs with
+ * this run's profile, and must recompile wherever they take a path that the profile lacks.
  */
 @NullMarked
 package io.troupe.node.training;

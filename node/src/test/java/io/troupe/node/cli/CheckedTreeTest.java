@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** A check of a volume that others use. */
+/** Tests scrubbing a volume that is in use. */
 final class CheckedTreeTest {
   private static final long ROOT = 1;
   private static final FileTime TIME = new FileTime(1, 0);
@@ -35,7 +35,7 @@ final class CheckedTreeTest {
                   files.getOrDefault(inode, Result.failed(Errno.ENOENT))),
           told::add);
 
-  /** One entry at a time. */
+  /** Returns one entry per page. */
   private CompletionStage<Result<DirectoryPage>> page(long directory, long after, int most) {
     List<DirectoryEntry> all = directories.get(directory);
     if (all == null) {

@@ -138,7 +138,7 @@ class ConcernsTest {
         .satisfies(c -> assertThat(c).startsWith("3 damaged objects are on node h:1"));
   }
 
-  /** Until somebody has put another one in its place a failure more may be one too many. */
+  /** Until the member is replaced, one more failure can cost the quorum. */
   @Test
   void tellsOfMembersThatAreGone() {
     PartitionRecord kept = PartitionRecord.first(List.of(node(1), node(2), node(3)));
@@ -188,7 +188,7 @@ class ConcernsTest {
         0);
   }
 
-  /** What the master tells of three members. */
+  /** Returns a master's report on three members. */
   private static PartitionStatus served(int set, int master, MemberStatus third) {
     return new PartitionStatus(
         OsdSet.log(set),
@@ -282,7 +282,10 @@ class ConcernsTest {
     assertThat(countsTwo(dead, PartitionRecord.first(healed))).isFalse();
   }
 
-  /** Whether the master of a set of two that are well counts, beside that other set. */
+  /**
+   * Whether the master of a healthy two-replica set counts its files, given the state of another
+   * set.
+   */
   private static boolean countsTwo(ServiceRecord offline, PartitionRecord other) {
     return new DirectoryView(
             new ViewVersion(1, 1),
@@ -300,7 +303,7 @@ class ConcernsTest {
         .endangers(counted(1, 0).members().subList(0, 2));
   }
 
-  /** Three that vote are no three copies. */
+  /** Three voters do not imply three complete replicas. */
   @Test
   void callsNobodyDispensableWhoAloneHasEverything() {
     OsdSet set = new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
@@ -321,7 +324,7 @@ class ConcernsTest {
         .contains("one more OSD failure may make 1 of them unavailable");
   }
 
-  /** They have all their copies, and yet each OSD of them has to be there. */
+  /** Such a set is not degraded, but needs both of its OSDs online. */
   @Test
   void countsSetsOfTwoAmongThoseThatMayNotLoseAny() {
     DirectoryView view =
@@ -342,7 +345,7 @@ class ConcernsTest {
         .contains("in 1 of 2 replica sets", "one more OSD failure may make 1 of them unavailable");
   }
 
-  /** Two sets are filled at a time: two more take as long as one. */
+  /** Two sets are backfilled at a time, so two queued sets take as long as one. */
   @Test
   void countsSetsThatWaitForTheirTurn() {
     List<OsdSet> sets = new ArrayList<>();

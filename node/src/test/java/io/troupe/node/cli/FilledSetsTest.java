@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class FilledSetsTest {
   private static final Set<Integer> NONE = Set.of();
 
-  /** Behind the looks that do not count. */
+  /** Returns a tracker that has passed the initial polls, which it ignores. */
   private static FilledSets certain(Set<Integer> kept) {
     FilledSets sets = new FilledSets();
     for (int i = 0; i < FilledSets.UNCERTAIN; i++) {
@@ -23,7 +23,7 @@ final class FilledSetsTest {
     assertThat(new FilledSets().lacking(NONE, NONE)).isEqualTo(OptionalLong.of(0));
   }
 
-  /** While clients write there is no moment at which it has everything in all of them. */
+  /** While clients write, the node is never complete in all sets at the same time. */
   @Test
   void endsWhileClientsWrite() {
     Set<Integer> kept = Set.of(1, 2, 3);

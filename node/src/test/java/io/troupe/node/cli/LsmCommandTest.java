@@ -33,7 +33,7 @@ final class LsmCommandTest {
       assertThat(run("lsm", "verify", directory.toString()).status()).isEqualTo(1);
     }
 
-    Files.writeString(directory.resolve("owner"), "node 1"); // a node's store has it
+    Files.writeString(directory.resolve("owner"), "node 1"); // a node's store has this file
     assertThat(run("lsm", "verify", directory.toString()))
         .isEqualTo(new Run(0, directory + " is whole\n"));
     assertThat(run("lsm", "dump", "--log", "--prefix", "u1", directory.toString()).output())

@@ -29,10 +29,10 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each everyday mistake is told in one line that names the cause and what helps. */
+/** Tests that each common mistake produces one line with the cause and the remedy. */
 @Isolated("it looks at standard output")
 final class MistakesTest {
-  /** Longer than a label of a name may be, so that nobody is asked for it. */
+  /** Exceeds the maximum length of a DNS label, so that no DNS query is sent. */
   private static final String NO_NAME = "x".repeat(64);
 
   @TempDir Path dir;
@@ -189,7 +189,7 @@ final class MistakesTest {
     isDamage(node("--roles", "dir", "--host", "127.0.0.1", "--port", "0"), lsm);
   }
 
-  /** The store opens then, and the directory's entity would try for ever to read it. */
+  /** The store itself opens in this case, and the DIR entity would retry the read forever. */
   @Test
   void ofADamagedDirectoryInAStoreNamesThemToo() throws IOException {
     Path lsm = Files.createDirectories(dir.resolve("data/lsm"));

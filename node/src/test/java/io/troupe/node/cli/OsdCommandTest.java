@@ -27,7 +27,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What people are told of OSDs, and of one that is to go. */
+/** Tests the output of listing, draining and removing OSDs. */
 final class OsdCommandTest {
   private static final OsdSet SET =
       new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
@@ -36,7 +36,7 @@ final class OsdCommandTest {
     return new NodeId(new UUID(0, number));
   }
 
-  /** With content of its own, or without. */
+  /** Returns an OSD with the given amount of unreplicated data. */
   private static ServiceStatus osd(int number, boolean online, long onlyHere, long files) {
     return new ServiceStatus(
         new ServiceRecord(
@@ -74,7 +74,7 @@ final class OsdCommandTest {
         new ViewVersion(1, 1), osds, List.of(volume), Optional.empty(), 3, List.of(sets));
   }
 
-  /** The first one, and others that are there. */
+  /** Returns the given OSD, followed by other OSDs that are online. */
   private static List<ServiceStatus> with(ServiceStatus first, int... others) {
     return Stream.concat(Stream.of(first), Arrays.stream(others).mapToObj(OsdCommandTest::osd))
         .toList();
@@ -166,7 +166,7 @@ final class OsdCommandTest {
     return OsdRemoveCommand.keeps(view(with(osd, 2, 3), sets), told, node(1)).orElseThrow();
   }
 
-  /** To give it up would leave the other copy where nobody gets at it. */
+  /** Decommissioning the OSD would leave the other replica without a quorum. */
   @Test
   void ofTwoCopiesNoneIsGivenUp() {
     OsdSet two = new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2))));
@@ -176,7 +176,7 @@ final class OsdCommandTest {
         .contains("restart it", "even after troupe decommission");
   }
 
-  /** A new machine runs at the address of the one that goes. */
+  /** A new machine runs at the address of the OSD being removed. */
   @Test
   void whoAsksOnceMoreIsToldOfTheSameOne() {
     ServiceStatus old = osd(1, false, 0, 0);
@@ -285,7 +285,7 @@ final class OsdCommandTest {
     return new ServiceStatus(record(bytes, files, newest, Optional.of(why)), true, 0);
   }
 
-  /** Stopped, it would take the only copy of a volume's names along. */
+  /** Stopping the node would take the only replica of a volume's metadata offline. */
   @Test
   void nobodyIsToldToStopANodeThatKeepsMetadata() {
     ServiceStatus keeps = osd(9).draining(true);
@@ -304,7 +304,7 @@ final class OsdCommandTest {
         .hasValueSatisfying(t -> assertThat(t).contains("metadata").doesNotContain("stop"));
   }
 
-  /** A directory without a log names nobody who keeps it. */
+  /** An unreplicated DIR has no member list. */
   @Test
   void norOneThatKeepsTheDirectoryAlone() {
     ServiceRecord r = osd(1).record();

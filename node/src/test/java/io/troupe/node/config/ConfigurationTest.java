@@ -44,7 +44,7 @@ final class ConfigurationTest {
     assertThat(c.getDuration("troupe.directory.offline-after")).hasSeconds(9);
   }
 
-  /** What was documented once goes on working, and is checked like the others. */
+  /** A formerly documented setting keeps working, and is validated like any other. */
   @Test
   void anInnerSettingStillCounts() throws IOException {
     Path f = file("troupe.mrc.max-batch = 7");
@@ -108,7 +108,7 @@ final class ConfigurationTest {
     assertThatThrownBy(() -> load(Optional.empty(), Map.of("peko.loglevel", "DEBUG")))
         .hasMessageContaining("did you mean pekko?");
 
-    // A name of the file's own.
+    // A variable defined by the file.
     Path own = file("level = DEBUG, pekko.loglevel = ${level}");
     assertThat(load(Optional.of(own), Map.of()).getString("pekko.loglevel")).isEqualTo("DEBUG");
   }

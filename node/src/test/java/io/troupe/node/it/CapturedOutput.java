@@ -8,7 +8,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * What the threads of an {@link InJvmCommand} print, for one reader. Unlike a pipe, it survives an
+ * Buffers the output of an {@link InJvmCommand} for one reader. Unlike a pipe, it survives an
  * interrupt of a writer.
  */
 final class CapturedOutput extends InputStream {

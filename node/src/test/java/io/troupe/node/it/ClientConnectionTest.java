@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How a trusted client with open files connects to a node. */
+/** Tests how a trusted client with open files connects to a node. */
 @Timeout(140)
 final class ClientConnectionTest {
   /** Artery cannot start with this setting. */

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a client does appears in the metrics of a real node. */
+/** Tests that a client's activity appears in the metrics of a real node. */
 @Timeout(180)
 final class ClientMetricsTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -16,13 +16,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Nodes that have keys, and the subcommands of their operator. Close ends them. */
+/**
+ * Runs the nodes of a secured cluster and its operator's subcommands. Closing it stops them all.
+ */
 final class ClosedCluster implements AutoCloseable {
   private final Path dir;
   private final String head = "127.0.0.1:" + FreePort.find();
   private final List<TroupeProcess> running = new CopyOnWriteArrayList<>();
 
-  /** Everything lies in that directory. */
+  /** Creates a fixture that keeps all files in the given directory. */
   ClosedCluster(Path dir) throws IOException {
     this.dir = dir;
   }
@@ -32,12 +34,12 @@ final class ClosedCluster implements AutoCloseable {
     return head;
   }
 
-  /** Starts anything as the operator, and returns when it has said that. */
+  /** Starts a command as the operator, and returns once it has printed the marker. */
   TroupeProcess start(String mark, String words) throws IOException {
     return startAs(OWN_PROCESS, "operator", mark, words);
   }
 
-  /** As somebody who has no node. */
+  /** Starts a command as a user who runs no node, and so has no local key. */
   TroupeProcess stranger(String mark, String words) throws IOException {
     return startAs(OWN_PROCESS, "stranger", mark, words);
   }
@@ -65,7 +67,7 @@ final class ClosedCluster implements AutoCloseable {
         TEST_JVM, "operator", "is running", "node --data %s %s".formatted(dir.resolve(name), more));
   }
 
-  /** The line of a verb that has the mark. */
+  /** Runs a subcommand and returns the output line that contains the marker. */
   String verb(String mark, String words) throws IOException {
     try (TroupeProcess p = start(mark, words + " --node " + head)) {
       return p.readyLine();
@@ -82,7 +84,7 @@ final class ClosedCluster implements AutoCloseable {
     return key;
   }
 
-  /** Again where a busy machine has taken too long. */
+  /** Connects a client, retrying if a busy machine causes a timeout. */
   TroupeClient connect(Path key) {
     Config config =
         ConfigFactory.parseMap(

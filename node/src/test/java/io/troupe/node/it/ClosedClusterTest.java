@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keys as operators and strangers meet them, with real processes. */
+/** Tests issuing, renewing, revoking and rejecting keys, with real processes. */
 @Timeout(600)
 @StartsEarly
 final class ClosedClusterTest {
@@ -100,7 +100,7 @@ final class ClosedClusterTest {
       Path withdrawn = cluster.createClient("gone");
       cluster.verb("is withdrawn", "key withdraw gone");
       head.kill();
-      head = cluster.startHead(TEST_JVM, "is running", ""); // closed by its key alone
+      head = cluster.startHead(TEST_JVM, "is running", ""); // having a key implies TLS
       Authority authority = new Authority(new KeyFile(dir.resolve("head/authority.pem")).read());
       Path old = dir.resolve("old.pem");
       new KeyFile(old)

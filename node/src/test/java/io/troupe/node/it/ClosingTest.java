@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster without keys is closed node by node, as docs/keys.md says, while a mount works. */
+/**
+ * Secures an unauthenticated cluster node by node, as docs/keys.md describes, while a mount is in
+ * use.
+ */
 @RequiresMount
 @Timeout(1200)
 @LongTest

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One process a role: dir and mrc, three OSDs, a gateway that mounts. */
+/**
+ * Tests a cluster of separate nodes: one for the DIR and MRC, three OSDs, and a gateway with a
+ * mount.
+ */
 @RequiresMount
 @LongTest
 final class ClusterTest {
@@ -86,7 +89,7 @@ final class ClusterTest {
         .filteredOn(line -> line.contains("objects"))
         .hasSizeGreaterThanOrEqualTo(3);
 
-    // An OSD: what needs it fails in bounded time, the rest goes on, and it comes back.
+    // Kill an OSD: calls that need it fail in bounded time, others succeed, and it can restart.
     first.kill();
     Shell.run(dir, "echo 3 > /proc/sys/vm/drop_caches");
     long before = System.nanoTime();
@@ -99,13 +102,13 @@ final class ClusterTest {
     Eventually.holds(
         "all can be read", LIMIT, () -> Shell.attempt(mount, "md5sum -c sums").status() == 0);
 
-    // The head: everything that was synced is there after its restart.
+    // Kill the DIR and MRC node: all synced data survives its restart.
     head.kill();
     node(TEST_JVM, "head", "dir,mrc", port);
     Eventually.holds(
         "all can be read", LIMIT, () -> Shell.attempt(mount, "md5sum -c sums").status() == 0);
 
-    // The gateway: its mount is replaced.
+    // Kill the gateway: its restart replaces the mount.
     gateway.kill();
     node(OWN_PROCESS, "gw", "gateway", 0, asGateway);
     Eventually.holds(
@@ -142,8 +145,8 @@ final class ClusterTest {
   }
 
   /**
-   * One file has lost its name before the MRC dies; another loses it before the new one was told
-   * who has it open; a third nobody has open.
+   * One open file is unlinked before the MRC crashes, another before the restarted MRC learns that
+   * it is open. A third file is not open.
    */
   @Test
   void whatAnApplicationHasOpenOutlivesItsNameAndItsMrc() throws IOException {

@@ -26,8 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * No mount shows the past: four of one volume, with the kernel's caches on. {@code -Dpairs=N} has
- * another number of each kind of {@link Pairs}.
+ * Tests that none of four mounts of a volume returns stale data, with kernel caching enabled.
+ * {@code -Dpairs=N} sets the number of rounds for each kind in {@link Pairs}.
  */
 @RequiresMount
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -54,7 +54,7 @@ final class CoherentMountsTest {
     volume.ifPresent(SharedVolume::close);
   }
 
-  /** A new one, as each mount has it. */
+  /** Creates a directory and returns its path in each mount. */
   private List<Path> directory(String name) throws IOException {
     Files.createDirectory(mounts.getFirst().resolve(name));
     return mounts.stream().map(m -> m.resolve(name)).toList();
@@ -82,7 +82,7 @@ final class CoherentMountsTest {
     }
   }
 
-  /** With the same size or another one, whether the content is prefetched or read. */
+  /** Covers equal and changed sizes, and both prefetched and directly read data. */
   @Test
   void aScanShowsFilesThatAnotherMountHasRewritten() throws IOException {
     List<Path> in = directory("scan");

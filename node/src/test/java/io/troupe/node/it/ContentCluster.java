@@ -13,18 +13,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/**
- * A node that keeps metadata, and OSDs that keep content together. Close ends them. Thread-safe.
- */
+/** Runs one metadata node and any number of OSDs. Closing it stops them all. Thread-safe. */
 final class ContentCluster implements AutoCloseable {
   private final Path dir;
   private final String head;
   private final List<TroupeProcess> running = new CopyOnWriteArrayList<>();
 
   /**
-   * Starts the node that keeps metadata.
+   * Starts the metadata node.
    *
-   * @param dir for the data of all
+   * @param dir the parent of all data directories
    */
   ContentCluster(Path dir, String... more) throws IOException {
     this.dir = dir;
@@ -43,7 +41,7 @@ final class ContentCluster implements AutoCloseable {
     return p;
   }
 
-  /** Starts an OSD, or starts it anew. */
+  /** Starts or restarts an OSD. */
   TroupeProcess osd(NodeHost host, int number, String... more) throws IOException {
     return node(
         host, "osd" + number, List.of("--roles", "osd", "--port", "0", "--seed", head), more);
@@ -53,7 +51,7 @@ final class ContentCluster implements AutoCloseable {
     return node.readyLine().split(" ", -1)[1];
   }
 
-  /** Runs a verb until it has said that, and returns what it said. */
+  /** Runs a subcommand until it prints the marker, and returns its output. */
   String verb(String mark, String... args) throws IOException {
     List<String> all = new ArrayList<>(List.of(args));
     all.addAll(List.of("--node", head));
@@ -62,7 +60,7 @@ final class ContentCluster implements AutoCloseable {
     }
   }
 
-  /** Makes the volume {@code safe}, whose content three OSDs have. */
+  /** Creates the volume {@code safe} with three data replicas. */
   void makeVolume() throws IOException {
     verb("volume safe", "mkvol", "safe", "--replicas", "3");
   }

@@ -36,7 +36,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What a mount has answered by itself is what others see, whatever becomes of its process. */
+/**
+ * Tests that changes which a mount acknowledges locally reach other mounts, even if its process
+ * crashes.
+ */
 @RequiresMount
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
@@ -64,7 +67,7 @@ final class DeferredChangesTest {
     volume.ifPresent(SharedVolume::close);
   }
 
-  /** Returns how it has ended. */
+  /** Applies a random change and returns its outcome. */
   private static String change(Path in, long seed) {
     Random dice = new Random(seed);
     Path one = in.resolve(NAMES.get(dice.nextInt(NAMES.size())));
@@ -85,7 +88,7 @@ final class DeferredChangesTest {
     }
   }
 
-  /** Without a listing, for which the MRC is asked. */
+  /** Reads the attributes of all names, avoiding a directory listing, which would query the MRC. */
   private static List<Map<String, Object>> looks(Path in, String attributes) throws IOException {
     List<Map<String, Object>> found = new ArrayList<>();
     for (String name : Stream.concat(NAMES.stream(), Stream.of("d", "s")).toList()) {

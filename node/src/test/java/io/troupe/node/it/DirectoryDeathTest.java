@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three processes that are everything but gateway, of which each is killed in its turn, the one
- * that began the cluster first, while an application works in a mount.
+ * Kills each of three nodes with roles dir, mrc and osd in turn, starting with the bootstrap node,
+ * while a workload runs in a mount.
  */
 @RequiresMount
 @LongTest
@@ -47,7 +47,7 @@ final class DirectoryDeathTest {
         ports.add(port);
       }
     }
-    // None of them is ready before all are there.
+    // No node becomes ready until all have started.
     List<CompletableFuture<TroupeProcess>> starting =
         IntStream.range(0, NODES)
             .mapToObj(i -> CompletableFuture.supplyAsync(() -> node(OWN_PROCESS, i)))
@@ -67,7 +67,7 @@ final class DirectoryDeathTest {
 
   @AfterEach
   void stopAll() {
-    // What is still mounted would keep the directory from being removed.
+    // A remaining mount would prevent deleting the directory.
     TroupeProcess.detach(mount);
     synchronized (all) {
       TroupeProcess.closeAll(all);
@@ -128,7 +128,7 @@ final class DirectoryDeathTest {
     for (int i = 0; i < NODES; i++) {
       nodes[i].kill();
       application.await(30);
-      // The DIR answers without it; and whoever comes joins through those that are left.
+      // The DIR stays available, and the restarted node joins through the survivors.
       nodes[i] = node(TEST_JVM, i);
       application.await(10);
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Disks that lie, and disks that are full. */
+/** Tests silent data corruption and full disks. */
 @RequiresMount
 @LongTest
 final class DiskFaultTest {
@@ -91,7 +91,7 @@ final class DiskFaultTest {
       assertThat(fill.status()).isNotZero();
       assertThat(fill.output()).contains("No space left on device");
       Shell.run(mount, "md5sum -c sums && rm big");
-      // Space comes back when the objects are deleted, a moment after the name.
+      // Space is freed when the objects are deleted, shortly after the unlink.
       Shell.run(
           mount,
           "for i in $(seq 100); do dd if=/dev/zero of=again bs=1M count=20 conv=fsync 2>/dev/null"

@@ -26,8 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An OSD is emptied while applications write to the sets that it is in, and to files that it has
- * alone, and is missed by none.
+ * Drains and removes an OSD while workloads write to its replica sets and its unreplicated files.
  */
 @LongTest
 final class DrainedOsdTest {
@@ -53,7 +52,7 @@ final class DrainedOsdTest {
     }
   }
 
-  /** All at once. */
+  /** Starts OSDs concurrently. */
   private List<TroupeProcess> osds(int count) {
     List<CompletableFuture<TroupeProcess>> starting =
         IntStream.range(0, count)
@@ -74,7 +73,7 @@ final class DrainedOsdTest {
     return starting.stream().map(CompletableFuture::join).toList();
   }
 
-  /** Runs a verb until it has said that. */
+  /** Runs a subcommand until it prints the marker. */
   private String verb(String mark, String... args) throws IOException {
     List<String> all = new ArrayList<>(List.of(args));
     all.addAll(List.of("--node", head));
@@ -104,7 +103,7 @@ final class DrainedOsdTest {
       TroupeVolume plain = troupe.openVolume("plain").toCompletableFuture().join();
       SyncedWrites alone = new SyncedWrites(plain);
       List<TroupeFile> open = new ArrayList<>();
-      for (int i = 0; i < 16; i++) { // so many that some lie there
+      for (int i = 0; i < 16; i++) { // enough to place some on that OSD
         open.add(plain.create("/open" + i).toCompletableFuture().join());
         write(open.getLast(), i % 2 * 5_000); // some are empty, some are not synced
       }

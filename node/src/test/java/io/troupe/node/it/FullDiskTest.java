@@ -23,13 +23,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nodes that are started while their disks are nearly full: whoever wants to make room has to find
- * the directory and the volumes served.
+ * Starts nodes on nearly full disks. The DIR and the volumes must be available, so that users can
+ * free space.
  */
 @RequiresMount
 @LongTest
 final class FullDiskTest {
-  /** Less than the stores' reserve on a disk of this size, and enough for what they need. */
+  /** Less than the stores' reserve on a disk of this size, but enough for them to work. */
   private static final long LEFT_BYTES = 18 << 20;
 
   private static final int LIMIT_SECONDS = 90;

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An OSD that comes later brings a set, which gets files, and whose master counts them when a copy
- * is missing.
+ * Tests that an added OSD leads to a new replica set, which receives files, and whose master counts
+ * them when a replica is missing.
  */
 @LongTest
 @StartsEarly
@@ -69,7 +69,7 @@ final class GrownClusterTest {
     }
   }
 
-  /** Returns its inode. */
+  /** Creates a file and returns its inode. */
   private long newFile(TroupeVolume volume) throws Exception {
     try (TroupeFile file = await(volume.create("/file" + made++))) {
       assertThat(await(file.write(ByteBuffer.allocate(100), 0))).isEqualTo(100);

@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Guests and quotas where it takes minutes: many writers, restarts, sleep, old capabilities and
- * wrong clocks.
+ * Slow tests of untrusted clients and quotas: many writers, restarts, suspension, expired
+ * capabilities and clock skew.
  */
 @RequiresMount
 @Timeout(900)

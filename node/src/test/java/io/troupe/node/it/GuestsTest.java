@@ -47,7 +47,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Keys with limits, quotas and the audit log, as teams and liars meet them, with real processes.
+ * Tests restricted keys, quotas and the audit log with well-behaved and misbehaving clients, using
+ * real processes.
  */
 @RequiresMount
 @Timeout(600)

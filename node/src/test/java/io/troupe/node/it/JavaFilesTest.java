@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Volumes of a real node for programs that know {@code java.nio.file} alone. */
+/** Tests access to a real node's volumes through {@code java.nio.file}. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class JavaFilesTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -101,7 +101,7 @@ final class JavaFilesTest {
     return URI.create("troupe://" + address + "/" + path);
   }
 
-  /** What this process withholds from what it makes. */
+  /** Determines the umask of this process. */
   private static int umask() throws IOException {
     Path made = Files.createDirectory(dir.resolve("of-umask"));
     String permissions = PosixFilePermissions.toString(Files.getPosixFilePermissions(made));
@@ -141,7 +141,7 @@ final class JavaFilesTest {
   void theClientOfAnApplicationServesItAndStaysOpen() throws IOException {
     try (TroupeClient client = TroupeClient.connect(address, config);
         TroupeVolume volume = client.openVolume("home").toCompletableFuture().join()) {
-      // The name of the node is another one, and so is the file system.
+      // A different host name yields a separate file system.
       URI other = URI.create(uri("home").toString().replace("127.0.0.1", "localhost"));
       try (FileSystem fs = FileSystems.newFileSystem(other, Map.of("client", client))) {
         Files.createDirectories(fs.getPath("/tree/a/b"));
@@ -177,7 +177,7 @@ final class JavaFilesTest {
         .hasMessageContaining("EEXIST");
   }
 
-  /** Apache MINA's server gives the volume to its own client. */
+  /** Exports the volume with Apache MINA's server, and accesses it with MINA's client. */
   @Test
   void anSftpServerServesIt() throws IOException {
     Path top = Files.createDirectory(home.getPath("/sftp"));

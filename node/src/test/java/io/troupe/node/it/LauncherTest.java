@@ -9,7 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code bin/troupe} gives to the JVM, with one that prints it. */
+/** Tests the arguments that {@code bin/troupe} passes to the JVM, using a stub that prints them. */
 final class LauncherTest {
   private static final String CACHE = "lib/troupe-node-1-all-jdk-25.0.9+1.aot";
 
@@ -88,7 +88,7 @@ final class LauncherTest {
     assertThat(start("")).doesNotContain("AOTCache").contains("\nstatus\n");
   }
 
-  /** A build leaves sources and tests beside it, which come first by name. */
+  /** A build also produces source and test jars, whose names sort first. */
   @Test
   void benchmarksComeFromTheirOwnJar() throws IOException {
     Files.copy(Path.of("..", "bin", "bench").toAbsolutePath(), dir.resolve("bin/bench"));

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Calls that programs know from local file systems, through the kernel to all roles and back. */
+/** Tests fallocate, ACLs, O_TMPFILE and overlayfs end to end through a mount. */
 @RequiresMount
 @Requires(Prerequisite.PYTHON)
 @LongTest
@@ -96,7 +96,7 @@ final class LocalCallsTest {
       print("done")
       """;
 
-  /** As containers do with their images. */
+  /** Uses overlayfs as containers do for their images. */
   private static final String OVERLAY =
       """
       mkdir l u w m; echo low >l/f; echo low >l/g

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A login from the operator's word to the end of its key, with real processes. */
+/**
+ * Tests a login with real processes, from the login string to the expiry and revocation of the key.
+ */
 @Timeout(600)
 @LongTest
 final class LoginTest {
@@ -50,7 +52,7 @@ final class LoginTest {
     return true;
   }
 
-  /** Returns where the key is. */
+  /** Logs in and returns the path of the key. */
   private static Path logIn(ClosedCluster cluster, String words) throws IOException {
     try (TroupeProcess login = cluster.stranger("Logged in as user." + USER, words)) {
       return Path.of(login.readyLine().replaceFirst(".* is in (\\S+): .*", "$1"));

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One of three nodes that keep the directory is lost for good and replaced from the command line;
- * then all die, and a majority with the new one goes on.
+ * Replaces a permanently lost member of a three-node DIR from the command line. Then all nodes
+ * crash, and a majority that includes the new member restarts.
  */
 @LongTest
 final class LostDirectoryNodeTest {
@@ -47,7 +47,7 @@ final class LostDirectoryNodeTest {
     return "127.0.0.1:" + ports.get(node);
   }
 
-  /** Started through those nodes. */
+  /** Starts a node with the given seeds. */
   private CompletableFuture<TroupeProcess> node(NodeHost host, int number, int... seeds) {
     List<String> args =
         new ArrayList<>(

@@ -97,7 +97,7 @@ final class LostMajorityTest {
         LIMIT,
         () -> returned.stream().noneMatch(n -> n.join().isAlive()));
     run("was declared lost", nodeArgs(0).toArray(String[]::new));
-    Files.delete(dir.resolve("node1/fenced")); // like a node that has not heard of it
+    Files.delete(dir.resolve("node1/fenced")); // as if the node did not know that it is fenced
     run("was declared lost", nodeArgs(1, 2).toArray(String[]::new));
 
     try (TroupeClient troupe = connect(2)) {

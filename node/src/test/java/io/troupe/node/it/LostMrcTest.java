@@ -35,10 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A volume whose metadata were on one MRC is kept by three, loses the first for good, and gets
- * another in its place.
- */
+/** Grows a partition from one MRC to three, then loses the first permanently and replaces it. */
 @LongTest
 final class LostMrcTest {
   private static final int DIRECTORIES = 30;
@@ -88,7 +85,10 @@ final class LostMrcTest {
     return stage.toCompletableFuture().get(LIMIT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  /** Asks again while it cannot be, and waits until it is so. */
+  /**
+   * Requests a change, retrying transient failures, and waits until the partition has the given
+   * members.
+   */
   private void change(TroupeClient troupe, String volume, PartitionChange change, NodeId... members)
       throws Exception {
     long end = System.nanoTime() + LIMIT.toNanos();

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Files whose content three OSDs have, while an application writes to them: one is killed and comes
- * back, one is lost for good, and when another has taken its place a third is lost.
+ * Writes to files with three replicas while OSDs fail: one is killed and restarts, one is lost
+ * permanently, and after its replacement a third is lost.
  */
 @LongTest
 final class LostOsdTest {
@@ -61,7 +61,7 @@ final class LostOsdTest {
     }
   }
 
-  /** In all three sets, as those tell who serve them. */
+  /** Whether the masters' logs show the node as a member of all three sets. */
   private static boolean takesPart(String node, TroupeProcess... others) {
     return Arrays.stream(others)
             .flatMap(p -> p.output().lines())

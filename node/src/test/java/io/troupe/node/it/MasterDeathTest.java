@@ -18,10 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A volume whose metadata are on three MRCs, each a process of its own, of which one after the
- * other is killed while an application works in the mount.
- */
+/** Kills the three MRC processes of a volume in turn while a workload runs in a mount. */
 @RequiresMount
 @LongTest
 @StartsEarly
@@ -53,7 +50,7 @@ final class MasterDeathTest {
 
   @AfterEach
   void stopAll() {
-    // What is still mounted would keep the directory from being removed.
+    // A remaining mount would prevent deleting the directory.
     TroupeProcess.detach(mount);
     TroupeProcess.closeAll(running);
     TroupeProcess.detach(mount);
@@ -74,7 +71,7 @@ final class MasterDeathTest {
     return node(host, "mrc" + number, "mrc", 0, "--seed", seed);
   }
 
-  /** The process whose log says last that it serves; epochs grow. */
+  /** Returns the index of the live MRC that logged the highest epoch as master. */
   private int master() {
     long newest = -1;
     int found = -1;

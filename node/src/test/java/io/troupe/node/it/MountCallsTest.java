@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Watches, copies by the cluster and hard mounts, with a mount from outside. */
+/** Tests watches, server-side copies and hard mounts, with a mount in a client process. */
 @RequiresMount
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)

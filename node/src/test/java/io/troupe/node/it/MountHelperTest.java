@@ -11,7 +11,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What {@code bin/mount.troupe} makes of what mount(8) tells it, with a launcher that notes it. */
+/**
+ * Tests how {@code bin/mount.troupe} translates the arguments of mount(8), using a stub launcher
+ * that records them.
+ */
 final class MountHelperTest {
   private static final String SOURCE = "10.0.0.1:2551/home";
 

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Files that have one copy get three while an application writes and syncs them all the time; then
- * an OSD is killed, and later they have one copy again.
+ * Changes files from one replica to three while a workload writes and syncs them, kills an OSD, and
+ * changes them back to one.
  */
 @LongTest
 final class MovedFileTest {
@@ -45,7 +45,7 @@ final class MovedFileTest {
   private static final int MIB = 1 << 20;
   private static final int BLOCK = 4096;
 
-  /** An OSD copies 64 a second. */
+  /** An OSD copies 64 MiB per second. */
   private static final int LARGE_MIB = 96;
 
   @TempDir Path dir;
@@ -116,7 +116,7 @@ final class MovedFileTest {
             "a part is copied",
             LIMIT,
             () -> {
-              if (asked.getLast().isDone()) { // the MRC had not heard yet that the OSD drains
+              if (asked.getLast().isDone()) { // the MRC did not know of the drain yet
                 asked.add(move.get());
               }
               return copied.get() > 0;
@@ -234,7 +234,7 @@ final class MovedFileTest {
     }
   }
 
-  /** Those that are made in a directory of which that was said. */
+  /** Checks that a new file inherits its directory's replica count. */
   private static void newFilesHaveCopies(TroupeClient troupe, TroupeVolume volume) {
     get(volume.makeDirectory("/safe"));
     get(volume.setNewFileReplicas("/safe", 3));
@@ -243,7 +243,7 @@ final class MovedFileTest {
 
     try (VolumeFileSystem fs = get(troupe.openFileSystem("plain"))) {
       assertThat(get(fs.describe(inode)).orThrow()).contains("of OSDs");
-      Eventually.holds( // its set may just get another master
+      Eventually.holds( // the set's master may be changing
           "the set has it",
           Duration.ofSeconds(30),
           () -> get(fs.describe(inode)).orThrow().contains("1 objects"));

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Another OSD serves content while an application writes to it, since the one that did is stopped,
- * and since it is back and has less to do than the others. Nothing of that is a failure.
+ * Tests that writes succeed while a replica set's master changes: first because its OSD is stopped,
+ * then because the restarted OSD has less load than the others.
  */
 @LongTest
 final class MovedSetsTest {
@@ -44,7 +44,8 @@ final class MovedSetsTest {
         Eventually.holds(
             "each serves one set", LIMIT, () -> osds.stream().allMatch(o -> served(o) == 1));
 
-        // What the balance has moved rests. The first master has a set that it did not move.
+        // The balancer leaves a recently moved set alone. The first master has a set that was not
+        // moved.
         TroupeProcess first =
             osds.stream().max(Comparator.comparingLong(MovedSetsTest::begun)).orElseThrow();
         application.await(40);
@@ -71,7 +72,7 @@ final class MovedSetsTest {
     }
   }
 
-  /** Each set has another master now, and the MRC has had no reason to look for most of them. */
+  /** Each set has a new master by now, and the MRC has not yet had to locate most of them. */
   private void deletesFreeTheirSpaceInEverySet(TroupeVolume volume) {
     for (int i = 0; i < DELETED_FILES; i++) {
       try (TroupeFile file = volume.create("/deleted" + i).toCompletableFuture().join()) {
@@ -98,7 +99,7 @@ final class MovedSetsTest {
         .count();
   }
 
-  /** Of how many sets an OSD is master, as its log tells. */
+  /** Counts the sets of which an OSD is master, according to its log. */
   private static long served(TroupeProcess osd) {
     return begun(osd)
         - osd.output()

@@ -13,15 +13,15 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /**
- * Classes of a version to come: this one with a newer protocol, in which nodes register with
- * another message, {@code Attributes} are sent and the directory is stored with one more component.
- * They go before the others on the class path.
+ * Compiles the classes of a simulated future release by patching the current sources. That release
+ * has a newer protocol number, registers nodes with a new message, and adds a component to file
+ * attributes and to the stored DIR state. Its classes go first on the class path.
  */
 final class NewerBuild {
   private static final Path ROOT = Path.of("..");
   private static final String ACTORS = "actors/src/main/java/io/troupe/actors/";
 
-  /** What it speaks. */
+  /** The protocol number of the simulated release. */
   private static final int PROTOCOL = Protocol.NEWEST + 1;
 
   private static final String SHARDING = "sharding/src/main/java/io/troupe/sharding/";
@@ -36,7 +36,7 @@ final class NewerBuild {
   static Path compile(Path dir) throws IOException {
     NewerBuild b = new NewerBuild(Files.createDirectories(dir.resolve("sources")));
     b.change(ACTORS + "directory/Protocol.java", "int NEWEST = ", "int NEWEST = 1 + ");
-    // The compiler has put the number into these.
+    // Recompile these, because the compiler has inlined the constant.
     b.take(ACTORS + "directory/Build.java");
     b.take(SHARDING + "joining/Arrival.java");
     b.change(

@@ -4,15 +4,15 @@ import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.util.List;
 
-/** Where a test runs a node. */
+/** Selects whether a test runs a node in its own process or in the test's JVM. */
 enum NodeHost {
   /** For a node that the test kills or freezes. */
   OWN_PROCESS,
 
   /**
-   * For a node that only has to be there. The test's JVM has already loaded and compiled its code,
-   * which saves most of its processor time. It uses the same sockets and streams as a process. With
-   * {@code -Pfull} it gets a process too.
+   * For a node that is neither killed nor frozen. The test's JVM has already loaded and compiled
+   * its code, which saves most of its processor time. It uses the same sockets and streams as a
+   * process. With {@code -Pfull} it gets a process too.
    */
   TEST_JVM;
 

@@ -9,8 +9,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Forwards a port to a node, but spoils the preamble of links so that it reaches Artery, as on a
- * node of release 0.2.
+ * Forwards a port to a node, but corrupts the link preamble so that the connection reaches Artery,
+ * as on a node of release 0.2.
  */
 final class OldNodePort implements AutoCloseable {
   private static final InetAddress HERE = InetAddress.getLoopbackAddress();

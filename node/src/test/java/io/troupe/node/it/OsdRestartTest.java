@@ -27,14 +27,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node is stopped or killed, and started again under an open file: nobody loses anything. */
+/**
+ * Tests that no data is lost if a node is stopped or killed and then restarted while a file is
+ * open.
+ */
 @LongTest
 final class OsdRestartTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int BLOCK = 40_000;
   private static final int BLOCKS = 1_000;
 
-  /** A busy machine may need longer to start a node than clients wait for one by themselves. */
+  /** On a busy machine, a node's start can exceed the client's default timeout. */
   private static final Map<String, String> PATIENT = Map.of("troupe.gateway.content-timeout", "2m");
 
   @TempDir Path dir;
@@ -60,7 +63,7 @@ final class OsdRestartTest {
     return bytes;
   }
 
-  /** One after the other, and none of them synced by whoever writes them. */
+  /** Writes the blocks sequentially, without syncing. */
   private static void write(TroupeFile file, AtomicInteger written) {
     while (written.get() < BLOCKS) {
       long at = (long) written.get() * BLOCK;
@@ -88,7 +91,7 @@ final class OsdRestartTest {
         osd.kill();
         try (TroupeProcess again = node(TEST_JVM, "osd", "--port", "0", "--seed", address)) {
           writing.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
-          file.flush().toCompletableFuture().join(); // fails where something was lost
+          file.flush().toCompletableFuture().join(); // fails if a write was lost
 
           ByteBuffer there = ByteBuffer.allocate(BLOCK);
           for (int i = 0; i < BLOCKS; i++) {
@@ -120,7 +123,7 @@ final class OsdRestartTest {
 
         assertThat(first.terminate()).isIn(0, 143);
         try (TroupeProcess second = node(TEST_JVM, port)) {
-          file.flush().toCompletableFuture().join(); // fails where something was lost
+          file.flush().toCompletableFuture().join(); // fails if a write was lost
 
           ByteBuffer text = ByteBuffer.allocate(64);
           file.read(text, 0).toCompletableFuture().join();

@@ -17,9 +17,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Maven projects of people who use one of our artefacts: with nothing but the dependency and the
- * program that a page of ours shows. They find what this build has made where {@code mvn deploy}
- * would have left it, and start with an empty local repository.
+ * Builds Maven projects that use Troupe's artifacts, with only the dependency and the program shown
+ * on a page of the manual. They start with an empty local repository, and find this build's
+ * artifacts in the layout of {@code mvn deploy}.
  */
 final class OwnProjects {
   /** The checkout. */
@@ -35,10 +35,10 @@ final class OwnProjects {
   private final List<String> names = new ArrayList<>();
 
   /**
-   * Makes our artefacts known.
+   * Deploys this build's artifacts to a temporary repository.
    *
-   * @param dir empty; all that the projects need is below it
-   * @throws org.opentest4j.TestAbortedException where no jars were built
+   * @param dir an empty directory for all of the projects' files
+   * @throws org.opentest4j.TestAbortedException if no jars were built
    */
   OwnProjects(Path dir) throws IOException {
     this.dir = dir;
@@ -55,7 +55,7 @@ final class OwnProjects {
         "no jars of the modules: run mvn verify");
   }
 
-  /** Wherever they lie: who moves one has nothing to change here. */
+  /** Searches for the modules' POMs, so that moving a module needs no change here. */
   private static List<Path> modules() throws IOException {
     try (Stream<Path> poms = Files.find(ROOT, 3, (p, a) -> p.endsWith("pom.xml"))) {
       return poms.filter(
@@ -74,7 +74,7 @@ final class OwnProjects {
     }
   }
 
-  /** The first such block of a page: ```language … ```. */
+  /** Returns a page's first fenced code block in the given language. */
   static String block(String page, String language) throws IOException {
     String text = Files.readString(ROOT.resolve(page));
     Matcher block = Pattern.compile("```" + language + "\\n(.*?)```", Pattern.DOTALL).matcher(text);
@@ -83,9 +83,9 @@ final class OwnProjects {
   }
 
   /**
-   * Adds a project with the dependency of a page.
+   * Adds a project with the dependency shown on a page.
    *
-   * @param files what is in {@code src/main}, by path
+   * @param files the contents of {@code src/main}, by path
    */
   void add(String name, String page, Map<String, String> files) throws IOException {
     Path project = Files.createDirectory(dir.resolve(name));
@@ -135,7 +135,7 @@ final class OwnProjects {
         .formatted(name, repository.toUri(), dependency);
   }
 
-  /** Compiles all of them, and has Maven write down their class paths. */
+  /** Compiles all projects and records their class paths. */
   void build() throws IOException {
     Path all = dir.resolve("pom.xml");
     Files.writeString(
@@ -172,7 +172,10 @@ final class OwnProjects {
     }
   }
 
-  /** What others made comes from where this build has it; the network is asked for the rest. */
+  /**
+   * Returns settings that take third-party artifacts from this build's local repository, and
+   * download the rest.
+   */
   private static String settings() {
     String local =
         System.getProperty(
@@ -200,7 +203,7 @@ final class OwnProjects {
     return dir.resolve(name).resolve("target/class-path.txt");
   }
 
-  /** The jars that a project has got by its one dependency, by name. */
+  /** Returns the names of the jars that a project's single dependency pulls in. */
   List<String> jars(String name) throws IOException {
     return Arrays.stream(
             Files.readString(classPathFile(name)).strip().split(File.pathSeparator, -1))

@@ -24,15 +24,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The packages of the jar that a build has left: made, installed below a directory of their own and
- * used. With {@code -Pfull} they have a Java runtime, which takes half a minute to make, and no
- * other is to be found.
+ * Builds the packages from the packaged jar, installs them under a temporary root, and uses them.
+ * With {@code -Pfull} they bundle a Java runtime, which takes half a minute to build, and no other
+ * runtime is available to them.
  */
 @RequiresMount
 @Requires(Prerequisite.DPKG)
 @LongTest
 final class PackagesTest {
-  /** Left by an earlier {@code mvn package}; whoever does not name it tests no packages. */
+  /** The jar from an earlier {@code mvn package}. The test is skipped if it is not given. */
   private static final String JAR = System.getProperty("troupe.test.jar", "");
 
   private static final String JDK = "TROUPE_JAVA_HOME=" + System.getProperty("java.home");
@@ -55,7 +55,7 @@ final class PackagesTest {
         PACKAGING_SECONDS);
   }
 
-  /** Of whoever uses the packages. */
+  /** Returns the command prefix that sets the environment of a package user. */
   private String environment() {
     return "env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin XDG_CONFIG_HOME=%s %s"
         .formatted(dir.resolve("config"), TestLength.isFull() ? "" : JDK + " ");
@@ -186,7 +186,7 @@ final class PackagesTest {
                 .noneMatch(a -> List.of(a).contains("-Dtroupe.fuse.source=\"" + source + "\"")));
   }
 
-  /** As on a machine of its own, scripts of the package included. */
+  /** Installs the package into an empty root, including its maintainer scripts. */
   private void install() {
     Shell.run(
         dir,

@@ -19,14 +19,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Changes something through one mount and looks at it through another at once, which has looked
- * before, so that its kernel has the past. Mounts take turns in both.
+ * Makes a change through one mount and immediately reads it through another, whose kernel has
+ * cached the old state. The mounts take turns in both roles.
  */
 final class Pairs implements AutoCloseable {
   private static final int FILES = 8;
   private static final int BYTES = 3 * 4096;
 
-  /** What is changed and looked at. */
+  /** The state that is changed and read. */
   enum Kind {
     CONTENT,
     MAPPING,
@@ -38,7 +38,7 @@ final class Pairs implements AutoCloseable {
     XATTR
   }
 
-  /** One file by one mount. */
+  /** A file that is open through one mount. */
   private record Open(Path path, FileChannel channel, MemorySegment mapping) {
     long number(long at) throws IOException {
       ByteBuffer read = ByteBuffer.allocate(Long.BYTES);
@@ -75,7 +75,7 @@ final class Pairs implements AutoCloseable {
     }
   }
 
-  /** Fails at the first stale answer. */
+  /** Runs pairs of change and read, and fails at the first stale read. */
   void run(Kind kind, int pairs) throws IOException {
     for (int i = 0; i < pairs; i++) {
       List<Open> opens = files.get(random.nextInt(FILES));
@@ -84,7 +84,7 @@ final class Pairs implements AutoCloseable {
       Open to = opens.get((writer + 1 + random.nextInt(opens.size() - 1)) % opens.size());
       long at = random.nextInt(BYTES / Long.BYTES) * (long) Long.BYTES;
       look(kind, to, at);
-      look(kind, to, at); // the first answer behind a recall is not kept
+      look(kind, to, at); // the first reply after a recall is not cached
       Object changed = change(kind, from, at, ++number);
       assertThat(look(kind, to, at)).as("%s, pair %d", kind, i).isEqualTo(changed);
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A volume whose directories are spread over partitions is one tree, also after a kill. */
+/** Tests that a volume spread over several partitions remains one consistent tree after a crash. */
 @RequiresMount
 @LongTest
 final class PartitionedVolumeTest {
@@ -59,13 +59,13 @@ final class PartitionedVolumeTest {
     return mount.resolve("d" + directory).resolve(name);
   }
 
-  /** Moves a file, or a directory with something in it, from one directory to the next. */
+  /** Repeatedly moves a file or a non-empty directory to the next directory. */
   private final class Mover {
     private final String name;
     private final int step;
     private final CountDownLatch moves;
 
-    /** Where it was last, and where it may be by now. */
+    /** The last confirmed directory; {@code to} is the target of the rename in progress. */
     private volatile int from;
 
     private volatile int to;
@@ -83,7 +83,7 @@ final class PartitionedVolumeTest {
       }
     }
 
-    /** Until the file system is gone. */
+    /** Renames until the file system fails. */
     void run() {
       try {
         while (true) {
@@ -93,7 +93,7 @@ final class PartitionedVolumeTest {
           moves.countDown();
         }
       } catch (IOException e) {
-        // Its process was killed.
+        // The node was killed.
       }
     }
 

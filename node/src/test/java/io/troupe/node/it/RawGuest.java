@@ -42,7 +42,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.SpawnProtocol;
 
-/** A client with a key that says whatever it likes, past the library's manners. */
+/** An untrusted client that sends arbitrary requests, without the checks of the client library. */
 final class RawGuest implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -84,7 +84,7 @@ final class RawGuest implements AutoCloseable {
     return stage.toCompletableFuture().join();
   }
 
-  /** Of a failure; throws for anything else. */
+  /** Asserts that the result is a failure, and returns its errno. */
   static Errno errno(Result<?> result) {
     assertThat(result).isInstanceOf(Result.Failed.class);
     return ((Result.Failed<?>) result).errno();
@@ -121,7 +121,7 @@ final class RawGuest implements AutoCloseable {
     return transfer(ObjectRequest.Kind.SHOW, file, 0, capability);
   }
 
-  /** To the only OSD. */
+  /** Sends an object request to the cluster's only OSD. */
   Result<Transfer> transfer(ObjectRequest.Kind kind, FileId file, int view, byte[] bytes) {
     StreamEndpoint osd = port.view().online(Role.OSD).getFirst().record().stream().orElseThrow();
     return answered(

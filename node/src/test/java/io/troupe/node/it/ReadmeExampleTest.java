@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The programs that our pages show, word for word, each in a Maven project of its own with the one
- * dependency that its page names. Needs the modules' jars, which {@code mvn verify} has made by the
- * time of this test.
+ * Runs the manual's example programs verbatim, each in its own Maven project with the single
+ * dependency that its page names. Needs the modules' jars, which {@code mvn verify} builds before
+ * this test.
  */
 @LongTest
 final class ReadmeExampleTest {

@@ -25,7 +25,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A striped volume of a version that knew no copies gets them by one command, while in use. */
+/**
+ * Replicates a striped volume from a release without data replication, with one command and while
+ * it is in use.
+ */
 @RequiresMount
 @LongTest
 final class ReleasedCopiesTest {
@@ -42,7 +45,8 @@ final class ReleasedCopiesTest {
     ReleasedDataTest.unpack("1ef71b5/three", dir);
     List<NodeRuntime> running = new ArrayList<>();
     try {
-      // For so long the mount that filled it, and is registered still, holds the protocol back.
+      // The old mount that wrote the data is still registered, and delays the protocol upgrade for
+      // this long.
       ReleasedDataTest.startThree(dir, Map.of("troupe.osd.replace-after", "10s"), running);
       TroupeClient troupe = running.getFirst().client();
       try (TroupeVolume home = await(troupe.openVolume("home"));
@@ -75,7 +79,7 @@ final class ReleasedCopiesTest {
     }
   }
 
-  /** Returns what the verb has said. */
+  /** Runs {@code troupe replicas set} and returns its output. */
   private String setReplicas(DirectoryView view) throws Exception {
     String node =
         view.services().stream()
@@ -98,7 +102,7 @@ final class ReleasedCopiesTest {
     }
   }
 
-  /** Each column of each file is in a set. */
+  /** Asserts that every stripe column of every file is in a replica set. */
   private static void assertCopies(VolumeFileSystem fs, long directory) throws Exception {
     DirectoryPage page;
     long after = 0;

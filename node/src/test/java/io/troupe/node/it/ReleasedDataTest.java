@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What earlier versions stored opens, whole: see {@code released/README.md}. */
+/** Tests that data stored by earlier versions opens intact. See {@code released/README.md}. */
 @StartsEarly
 final class ReleasedDataTest {
   private static final int LIMIT_SECONDS = 90;
@@ -49,9 +49,9 @@ final class ReleasedDataTest {
   @TempDir Path dir;
 
   /**
-   * Decompressed here, since not every machine has zstd.
+   * Unpacks an archive, decompressing it in Java because not every machine has zstd.
    *
-   * @param archive as {@code 1ef71b5/three}
+   * @param archive a name such as {@code 1ef71b5/three}
    */
   static void unpack(String archive, Path dir) throws IOException, InterruptedException {
     Process tar =
@@ -80,9 +80,9 @@ final class ReleasedDataTest {
   }
 
   /**
-   * A node that goes on with released data.
+   * Starts a node on data from an earlier version.
    *
-   * @param seeds of one node none, else all three
+   * @param seeds empty for a single node, otherwise all three addresses
    */
   static NodeRuntime start(Path data, int port, List<String> seeds, Map<String, String> more)
       throws IOException, InterruptedException {
@@ -125,7 +125,7 @@ final class ReleasedDataTest {
     }
   }
 
-  /** Access control lists, whiteouts and what else versions know since then. */
+  /** Covers ACLs, whiteouts and other features that the first version lacked. */
   @Test
   void whatCameLaterIsThere() throws Exception {
     unpack("protocol-11/killed", dir);
@@ -141,7 +141,8 @@ final class ReleasedDataTest {
   }
 
   /**
-   * Cut within a block, written to, made longer and removed: of several objects, of one, inline.
+   * Truncates within a block, writes, extends and deletes files of three kinds: multi-object,
+   * single-object and inline.
    */
   private static void assertFilesCanBeChanged(NodeRuntime node) throws Exception {
     try (TroupeVolume home = await(node.client().openVolume("home"))) {
@@ -202,7 +203,7 @@ final class ReleasedDataTest {
     }
   }
 
-  /** Adds the nodes to those that are running, also when not all of them start. */
+  /** Starts three nodes. Adds each to {@code running} as it comes up, even if a later one fails. */
   static void startThree(Path dir, Map<String, String> more, List<NodeRuntime> running)
       throws Exception {
     List<Integer> ports = List.of(FreePort.find(), FreePort.find(), FreePort.find());
@@ -211,7 +212,7 @@ final class ReleasedDataTest {
       List<Future<NodeRuntime>> nodes = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
         Path data = dir.resolve("n" + (i + 1));
-        // They were on other ports.
+        // The recorded peers had other ports.
         Files.delete(data.resolve("peers"));
         int port = ports.get(i);
         nodes.add(starting.submit(() -> start(data, port, seeds, more)));

@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * An application at work in a mount, with what fails when it is done twice, or not at all: mkdir,
- * rename away, rmdir of the one before.
+ * A background workload of mkdir, rename and rmdir in a mount. It fails if an operation is applied
+ * twice or is lost.
  */
 final class Renames {
   private final Path mount;
@@ -35,16 +35,17 @@ final class Renames {
   private final CompletableFuture<Void> end;
 
   /**
-   * Begins at once.
+   * Starts the workload.
    *
-   * @param limit of everything that is waited for
-   * @param outputs what the nodes have said, for failures
+   * @param limit the timeout of each wait
+   * @param outputs supplies the nodes' logs for failure messages
    */
   Renames(Path mount, Duration limit, Supplier<String> outputs) {
     this.mount = mount;
     this.limit = limit;
     this.outputs = outputs;
-    // A thread of its own: the common pool may have one, which those who wait for processes need.
+    // Use a dedicated thread: the common pool may have only one, which tasks that wait for
+    // processes need.
     this.end =
         CompletableFuture.runAsync(
             this::work, task -> Thread.ofPlatform().daemon().name("renames").start(task));
@@ -93,12 +94,12 @@ final class Renames {
     }
   }
 
-  /** After the end. */
+  /** Returns the duration of the slowest round. Call it after {@link #stop}. */
   Duration longestPause() {
     return Duration.ofNanos(longestNanos);
   }
 
-  /** After the end: nothing is missing, nothing was done twice. */
+  /** Asserts that no operation was lost or applied twice. Call it after {@link #stop}. */
   void check() {
     try (Stream<Path> entries = Files.list(mount)) {
       assertThat(entries.map(p -> p.getFileName().toString()).collect(Collectors.toSet()))

@@ -27,14 +27,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One of three nodes was repaired, with losses. */
+/** Tests a three-node cluster in which one node's store was repaired with data loss. */
 @LongTest
 final class RepairedMemberTest {
   private static final Duration LIMIT = Duration.ofMinutes(3);
 
   @TempDir Path dir;
 
-  /** Something in the middle of the log is not readable any more. */
+  /** Corrupts the middle of the write-ahead log. */
   private static void damage(Path store) throws Exception {
     Path log = store.resolve("wal-0000000000000001.log");
     try (FileChannel file = FileChannel.open(log, StandardOpenOption.WRITE)) {
@@ -44,7 +44,7 @@ final class RepairedMemberTest {
   }
 
   private static boolean isVotedIn(PartitionStatus partition, NodeId node) {
-    // The one before went, and the new one came: each is a membership.
+    // Removing the old member and adding the new one each create a view.
     return partition.view() >= 3 && partition.members().contains(new MemberStatus(node, true, 100));
   }
 

@@ -7,7 +7,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** The test mounts; without root or {@code /dev/fuse} it is skipped. */
+/** Marks a test that mounts a volume. It is skipped without root or {@code /dev/fuse}. */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Requires({Prerequisite.ROOT, Prerequisite.FUSE_DEVICE})

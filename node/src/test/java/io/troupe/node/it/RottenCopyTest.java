@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Bytes change on the disks of three OSDs that have the same content, on each other ones, and one
- * of them ends, while two clients read by turns from all of them.
+ * Corrupts different blocks in each of three replicas and then kills an OSD, while two clients read
+ * from all replicas.
  */
 @LongTest
 final class RottenCopyTest {
@@ -111,7 +111,7 @@ final class RottenCopyTest {
     return get(get(troupe.openVolume("safe")).open("/file"));
   }
 
-  /** All read at the same time. */
+  /** Reads with all clients concurrently, and verifies the data. */
   private static void read(List<TroupeFile> readers, byte[] content) {
     List<byte[]> there = readers.stream().map(r -> new byte[content.length]).toList();
     List<CompletionStage<Integer>> reads = new ArrayList<>();
@@ -122,7 +122,7 @@ final class RottenCopyTest {
     assertThat(there).allMatch(b -> Arrays.equals(b, content));
   }
 
-  /** Reads until an OSD has answered for the one that serves the content; returns which. */
+  /** Reads until an OSD other than the master has served a read, and returns its index. */
   private int readFromAnother(List<TroupeFile> readers, byte[] content) {
     int[] another = {-1};
     Eventually.holds(
@@ -151,7 +151,7 @@ final class RottenCopyTest {
     return stage.toCompletableFuture().join();
   }
 
-  /** How much the largest of its rounds through a set has read. */
+  /** Returns the most bytes that the OSD has read in one scrub pass over a set. */
   private static long mostRead(TroupeProcess osd) {
     return ROUND
         .matcher(osd.output())
@@ -161,7 +161,7 @@ final class RottenCopyTest {
         .orElse(0);
   }
 
-  /** The segments of an OSD that have something in them, by the ends of their paths. */
+  /** Returns an OSD's non-empty segments by relative path. */
   private Map<String, byte[]> copy(int osd) throws IOException {
     Path sets = dir.resolve("osd" + osd).resolve("objects").resolve("sets");
     Map<String, byte[]> segments = new TreeMap<>();
@@ -191,7 +191,7 @@ final class RottenCopyTest {
     return true;
   }
 
-  /** One byte in each third block: of each block two copies stay as they are. */
+  /** Corrupts one byte in every third block, so that each block keeps two intact replicas. */
   private void damage(int osd) throws IOException {
     Path sets = dir.resolve("osd" + osd).resolve("objects").resolve("sets");
     for (Map.Entry<String, byte[]> segment : copy(osd).entrySet()) {

@@ -39,7 +39,7 @@ final class SampleTree {
     return root;
   }
 
-  /** Content, and what {@code find} can print of every inode. */
+  /** Compares the contents of two trees, and the attributes that {@code find} can print. */
   static void assertSame(Path expected, Path actual) {
     Shell.run(expected, "diff -r --no-dereference . '" + actual + "'");
     String list = "find . -printf '%p %y %m %U %G %n %l %T@ %s\\n' | sed 's/ [0-9]*$//' | sort";

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One volume, mounted by the cluster's own process and by another one from outside. */
+/** Tests a volume that is mounted both by the node's process and by a client process. */
 @RequiresMount
 @LongTest
 final class SecondMountTest {
@@ -107,7 +107,7 @@ final class SecondMountTest {
         Eventually.holds(
             "the cluster gives it up", Duration.ofSeconds(60), () -> isGivenUp(cluster));
       } finally {
-        sleeper.goOn(); // else nobody could close the file
+        sleeper.goOn(); // otherwise closing the file would hang
       }
 
       write(log, "after it");
@@ -120,8 +120,8 @@ final class SecondMountTest {
   }
 
   /**
-   * A line that says whose it is. As many fit into a page: the kernel sends a write in two pieces
-   * where a page ends that it has not read.
+   * Returns a line that names its writer. Its length divides the page size, because the kernel
+   * splits a write at the end of a page that it has not read.
    */
   private static String line(String writer, int number) {
     String text = writer + " " + number + " ";

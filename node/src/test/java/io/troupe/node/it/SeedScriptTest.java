@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Scripts that know nothing of keys, and start all their nodes at once with {@code --seed}. */
+/** Tests scripts that start all nodes concurrently with {@code --seed} and configure no keys. */
 @Timeout(600)
 @LongTest
 final class SeedScriptTest {

@@ -12,14 +12,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** One volume with some mounts: the first by the cluster's own process, the others from outside. */
+/**
+ * A volume with several mounts: the first in the node's process, the others in client processes.
+ */
 final class SharedVolume implements AutoCloseable {
   private final int port = FreePort.find();
   private final Path dir;
   private final List<Path> mounts = new ArrayList<>();
   private final List<TroupeProcess> processes = new ArrayList<>();
 
-  /** Everything lies in that directory. */
+  /** Starts the node, with all files in the given directory. */
   SharedVolume(Path dir) throws IOException {
     this.dir = dir;
     String data = dir.resolve("data").toString();
@@ -39,7 +41,7 @@ final class SharedVolume implements AutoCloseable {
     return "127.0.0.1:" + port;
   }
 
-  /** One more, by the words between {@code troupe mount} and the directory. */
+  /** Adds a mount, given the arguments between {@code troupe mount} and the mount point. */
   Path mount(String... words) throws IOException {
     return start(Stream.concat(Stream.of("mount", "--node", address()), Stream.of(words)).toList());
   }
@@ -48,7 +50,7 @@ final class SharedVolume implements AutoCloseable {
     return mounts.getFirst();
   }
 
-  /** The one that was started for a mount. */
+  /** Returns the process that was started for a mount. */
   TroupeProcess process(Path mount) {
     return processes.get(mounts.indexOf(mount));
   }

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** Runs what a person would type, with a bound. */
+/** Runs shell command lines with a timeout. */
 final class Shell {
   private static final long LIMIT_SECONDS = 120;
 

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An MRC stands still for longer than its clients wait, with their requests on the way to it. */
+/** Freezes an MRC beyond its clients' timeout while their requests are in flight. */
 @LongTest
 final class StoppedMrcTest {
   @TempDir Path dir;
@@ -54,7 +54,7 @@ final class StoppedMrcTest {
             .isInstanceOf(CompletionException.class);
         node.goOn();
 
-        // By the same way, and so behind it.
+        // This request takes the same connection, so it arrives after the timed-out one.
         Eventually.holds("the MRC answers", Duration.ofMinutes(1), () -> isMade(home, "/after"));
         assertThat(home.listAll("/").toCompletableFuture().join())
             .extracting(e -> e.name().toString())

@@ -18,14 +18,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** An application that writes, syncs and truncates all the time, and knows what is to be there. */
+/**
+ * A background workload that continuously writes, syncs and truncates, and tracks the expected
+ * data.
+ */
 final class SyncedWrites {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int FILES = 3;
   private static final String SCRATCH = "/scratch";
   private static final int SLOTS = 20;
 
-  /** Some are so small that they are in the index, some are not. */
+  /** The maximum write size, chosen so that only some writes are stored inline in the index. */
   private static final int SLOT_BYTES = 24 << 10;
 
   private final List<TroupeFile> files = new ArrayList<>();
@@ -50,7 +53,7 @@ final class SyncedWrites {
     return "/file" + file;
   }
 
-  /** Of all files that it uses. */
+  /** Returns the paths of all files that the workload uses. */
   static List<String> paths() {
     return Stream.concat(IntStream.range(0, FILES).mapToObj(SyncedWrites::path), Stream.of(SCRATCH))
         .toList();
@@ -88,7 +91,7 @@ final class SyncedWrites {
     }
   }
 
-  /** What writes and flushes have told so far, though they succeeded when they were done again. */
+  /** Returns the errors of writes and flushes so far, including those that succeeded on a retry. */
   List<String> failures() {
     return failures;
   }

@@ -35,8 +35,8 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * A mount outlives its process. {@code -Dkills=100} kills it so often under the work of programs,
- * and says how long they have waited.
+ * Tests that a mount outlives its process. {@code -Dkills=100} kills the process that many times
+ * under load, and prints how long applications paused.
  */
 @RequiresMount
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -47,7 +47,7 @@ final class TakeOverTest {
   private static final int KILLS = Integer.getInteger("kills", TestLength.of(1, 2));
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** Each is repeated, with {@code $n} counting, and may never fail. */
+  /** Shell commands that run in a loop with the counter {@code $n}, and must never fail. */
   private static final Map<String, String> WORK =
       Map.of(
           "names",
@@ -84,11 +84,12 @@ final class TakeOverTest {
   @AfterAll
   void unmount() {
     Shell.Outcome unused =
-        Shell.attempt(outside, "timeout 20 umount " + mount); // its last process ends with that
+        // this also ends the mount's last process
+        Shell.attempt(outside, "timeout 20 umount " + mount);
     volume.ifPresent(SharedVolume::close);
   }
 
-  /** Returns for how long the mount was away. */
+  /** Kills the mount's process, and returns how long the mount was unavailable. */
   private Duration kill() throws IOException {
     Server before = Server.of(mount);
     long killed = System.nanoTime();

@@ -22,8 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A closed cluster of two nodes with volumes {@code home} and {@code other}, keys with limits, and
- * mounts. In {@code home}:
+ * A secured two-node cluster with the volumes {@code home} and {@code other}, restricted keys and
+ * mounts. The volume {@code home} contains:
  *
  * <pre>
  *   /secret                root 0644
@@ -91,7 +91,7 @@ final class Teams implements AutoCloseable {
     return key;
   }
 
-  /** Open to all users of this machine. */
+  /** Mounts {@code home} with a key, accessible to all local users. */
   Path mount(Path key) throws IOException {
     Shell.run(dir, "chmod 755 .");
     Path mount = Files.createDirectory(dir.resolve("m" + mounts.size()));
@@ -102,12 +102,12 @@ final class Teams implements AutoCloseable {
     return mount;
   }
 
-  /** The process of that. */
+  /** Returns the process of the most recent mount. */
   TroupeProcess lastMounted() {
     return servers.getLast();
   }
 
-  /** All that a verb prints, up to a line that has the mark at least. */
+  /** Runs a subcommand that must print the marker, and returns its output. */
   String output(String mark, String words) throws IOException {
     try (TroupeProcess verb = cluster.start(mark, words + " --node " + cluster.head())) {
       Eventually.holds("it has ended", LIMIT, () -> !verb.isAlive());

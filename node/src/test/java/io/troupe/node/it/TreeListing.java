@@ -19,8 +19,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Everything that a volume holds, a line each, sorted: what {@code released/list.py} prints of a
- * mount, without one.
+ * Lists a volume's entries as sorted lines in the format of {@code released/list.py}, without
+ * mounting it.
  */
 final class TreeListing {
   private static final long LIMIT_SECONDS = 60;
@@ -132,7 +132,7 @@ final class TreeListing {
     }
   }
 
-  /** As Python shows bytes. */
+  /** Escapes bytes as Python does. */
   private static String escaped(byte[] name) {
     StringBuilder text = new StringBuilder();
     for (byte b : name) {

@@ -25,8 +25,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * A real {@code troupe} process with its output at hand: of the jar that the build has left, where
- * {@code -Dtroupe.test.jar} names it, else of the classes under test. Close ends it. Short
+ * A {@code troupe} process whose output is captured. It runs the jar named by {@code
+ * -Dtroupe.test.jar}, or else the classes under test. Closing it kills the process. Short
  * subcommands run as an {@link InJvmCommand}.
  */
 final class TroupeProcess implements AutoCloseable {
@@ -84,7 +84,7 @@ final class TroupeProcess implements AutoCloseable {
     return run(readyMark, command(List.of(), classes, args));
   }
 
-  /** The same with more in its environment, as {@code NAME=value}. */
+  /** Starts a process with additional environment variables, given as {@code NAME=value}. */
   static TroupeProcess startWith(List<String> environment, String readyMark, List<String> args)
       throws IOException {
     List<String> command = new ArrayList<>(List.of("env"));
@@ -132,13 +132,19 @@ final class TroupeProcess implements AutoCloseable {
         : args;
   }
 
-  /** Other nodes are open: they start faster, and leave nothing in the home directory. */
+  /**
+   * Whether the arguments configure security. Other nodes run unauthenticated: they start faster
+   * and leave nothing in the home directory.
+   */
   private static boolean isAboutKeys(List<String> args) {
     return args.stream()
         .anyMatch(a -> a.startsWith(LOCAL_NODES) || a.startsWith("-Dtroupe.security="));
   }
 
-  /** The option with which a node is as closed as by default, and others find its key. */
+  /**
+   * Returns the option that keeps a node secured, as by default, and lets other commands find its
+   * key.
+   */
   static String localNodes(Path dir) {
     return LOCAL_NODES + dir.resolve("local-nodes");
   }
@@ -160,7 +166,7 @@ final class TroupeProcess implements AutoCloseable {
     await(TRAINING_SECONDS);
   }
 
-  /** The same, by words that start what is installed somewhere. */
+  /** Starts an arbitrary command line, such as that of an installed package. */
   static TroupeProcess start(String readyMark, String command) throws IOException {
     return run(readyMark, List.of(command.split(" ", -1)));
   }
@@ -202,7 +208,7 @@ final class TroupeProcess implements AutoCloseable {
     }
   }
 
-  /** The line that said that it is ready. */
+  /** Returns the line that contained the ready marker. */
   String readyLine() {
     return ready.join();
   }
@@ -214,8 +220,8 @@ final class TroupeProcess implements AutoCloseable {
   }
 
   /**
-   * Stands still from now on, as on a machine that sleeps. Waits for that: on a busy machine the
-   * signal takes a while to get to all threads, and they go on meanwhile.
+   * Sends SIGSTOP, simulating a suspended machine, and waits until all threads have stopped. On a
+   * busy machine they keep running for a while.
    */
   void stop() {
     signal(19);
@@ -235,14 +241,14 @@ final class TroupeProcess implements AutoCloseable {
     }
   }
 
-  /** Goes on after {@link #stop}. */
+  /** Sends SIGCONT after {@link #stop}. */
   void goOn() {
     signal(18);
   }
 
   /**
-   * Without another process: that would have this one's files, close them first, and wait there for
-   * a mount that stands still.
+   * Calls kill(2) directly. A child process would inherit this JVM's files, and block on a frozen
+   * mount while closing them.
    */
   @SuppressWarnings("restricted")
   private void signal(int number) {
@@ -274,7 +280,9 @@ final class TroupeProcess implements AutoCloseable {
     }
   }
 
-  /** As with their machine: nobody takes a mount over. */
+  /**
+   * Kills the descendants too, as a machine crash would, so that no process takes over the mount.
+   */
   private void killWithKeeper() {
     process.descendants().forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly();
@@ -297,13 +305,13 @@ final class TroupeProcess implements AutoCloseable {
         process.destroyForcibly();
         throw new AssertionError("did not end within " + seconds + " s\n" + output());
       }
-      collector.join(OUTPUT_LIMIT); // a child may have the same output, and go on
+      collector.join(OUTPUT_LIMIT); // a surviving child may keep the pipe open
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
   }
 
-  /** By write(2), to whatever. */
+  /** Returns the total bytes that the process has passed to write(2). */
   long bytesWritten() throws IOException {
     return Files.readAllLines(Path.of("/proc/" + process.pid() + "/io")).stream()
         .filter(line -> line.startsWith("wchar: "))

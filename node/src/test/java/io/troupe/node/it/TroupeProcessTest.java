@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import org.junit.jupiter.api.Test;
 
-/** Without the cache all works as well, and takes minutes longer. */
+/** Checks the startup cache, without which the other tests still pass but take minutes longer. */
 final class TroupeProcessTest {
   @Test
   void laterProcessesStartWithWhatTheFirstHasLeft() {

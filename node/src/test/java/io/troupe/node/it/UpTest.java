@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The newcomer's command: all roles in one process, mounted. */
+/** Tests {@code troupe up}, which runs all roles and a mount in one process. */
 @RequiresMount
 @StartsEarly
 final class UpTest {
@@ -69,7 +69,7 @@ final class UpTest {
 
     try (TroupeProcess p = up()) {
       Shell.run(dir, "cp -a tree mnt/tree && mkdir mnt/last");
-      for (int i = 0; i < 100; i++) { // the last of which no MRC has
+      for (int i = 0; i < 100; i++) { // the last of these do not reach the MRC
         Files.writeString(mount.resolve("last/" + i), i + "\n");
       }
       p.kill();
@@ -83,7 +83,7 @@ final class UpTest {
     }
   }
 
-  /** Reading a TiB of zeros would take longer than anybody waits here. */
+  /** Reading a TiB of zeros would exceed the timeout. */
   @Test
   void copiesALargeFileByItsHoles() throws IOException {
     try (TroupeProcess p = up()) {
@@ -105,7 +105,7 @@ final class UpTest {
     }
   }
 
-  /** Nothing of it has reached the disk by itself when the process ends. */
+  /** The process is killed before the first periodic sync. */
   @Test
   @LongTest
   void losesNothingToAKillWhereMetadataDoesNotWaitForTheDisk() throws IOException {

@@ -31,9 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * A cluster is given a newer version node by node, while a program of the old one works with it.
- */
+/** Upgrades a cluster node by node while a client of the old version uses it. */
 @LongTest
 @StartsEarly
 final class UpgradeTest {
@@ -98,7 +96,7 @@ final class UpgradeTest {
     return running.stream().map(TroupeProcess::output).collect(Collectors.joining("\n\n"));
   }
 
-  /** Writes files and reads them again, until it is told to end. */
+  /** Writes files and reads them back until it is stopped. */
   private static final class Application {
     private final TroupeVolume volume;
     private final AtomicInteger done = new AtomicInteger();
@@ -176,7 +174,7 @@ final class UpgradeTest {
         Optional.empty(),
         "volume v",
         List.of("mkvol", "v", "--metadata-replicas", "3", "--node", address(0)));
-    // What lies on an OSD waits while that is started anew, on a busy machine for long.
+    // Requests to an OSD wait while it restarts, which is slow on a busy machine.
     Map<String, String> patient = Map.of("troupe.gateway.content-timeout", LIMIT.toSeconds() + "s");
     Config config = Configuration.load(Optional.empty(), patient, ConfigFactory.empty());
     try (TroupeClient troupe = TroupeClient.connect(entrance, config)) {

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Object streams as between hosts, with somebody on the way who reads and changes datagrams. */
+/** Tests object streams over UDP through a relay that inspects and modifies datagrams. */
 @Timeout(120)
 final class EncryptedStreamsTest {
   private static final TestKeys KEYS = new TestKeys();
@@ -110,7 +110,7 @@ final class EncryptedStreamsTest {
     }
   }
 
-  /** Until it is closed. */
+  /** Relays datagrams until the socket is closed. */
   private void relay(DatagramSocket way, SocketAddress osd) {
     byte[] bytes = new byte[1 << 16];
     SocketAddress client = osd;
@@ -161,7 +161,7 @@ final class EncryptedStreamsTest {
     StreamEndpoint osd = osd(KEYS.security(ofOsd));
     ObjectStreamClient client = client(KEYS.security(ofClient));
 
-    // Around the ends of records, and more than a term of Aeron in all.
+    // The sizes lie around TLS record boundaries, and together exceed an Aeron term.
     IntStream.concat(
             IntStream.of(1, 4096, 16_254, 16_255, 16_256, 16_272, 16_273),
             IntStream.range(0, 20).map(i -> (1 << 20) - i))

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
 
-/** Keys of one cluster, as tests need them. */
+/** Issues the keys of one cluster for tests. */
 public final class TestKeys {
   private static final Duration LIFETIME = Duration.ofDays(90);
 
@@ -26,7 +26,7 @@ public final class TestKeys {
     return authority.issue(Bearer.fresh(name, Set.of()), then, LIFETIME);
   }
 
-  /** Of a new client. */
+  /** Returns the security context of a new client. */
   public Security security(Mode mode) {
     return Security.of(mode, client("some"));
   }

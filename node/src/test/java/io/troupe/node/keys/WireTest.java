@@ -67,7 +67,10 @@ final class WireTest {
       this(new End(client::connecting), new End(server::accepting), new Random(seed));
     }
 
-    /** Until nobody says anything; gives what the client has said. */
+    /**
+     * Sends a message, exchanges bytes until both ends are idle, and returns what the client put on
+     * the wire.
+     */
     String send(byte[] message) throws IOException {
       client.wire.send(ByteBuffer.wrap(message));
       StringBuilder seen = new StringBuilder();
@@ -124,7 +127,7 @@ final class WireTest {
     for (int at = 0; at < SECRET.length + 22; at += 3) {
       Connection c = closed(at);
       c.client.wire.send(ByteBuffer.wrap(SECRET));
-      c.client.wire.send(ByteBuffer.allocate(40_000)); // for a length that has grown
+      c.client.wire.send(ByteBuffer.allocate(40_000)); // in case the length field has increased
       byte[] said = c.client.takeSaid();
       said[at] ^= 4;
 

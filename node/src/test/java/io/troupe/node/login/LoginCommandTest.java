@@ -49,7 +49,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
-/** {@code troupe login} as people type it. It has the process's streams and log for itself. */
+/**
+ * Tests {@code troupe login} through its command line. Runs in isolation, because it captures the
+ * standard streams and the log.
+ */
 @Isolated
 @Timeout(120)
 final class LoginCommandTest {
@@ -83,7 +86,7 @@ final class LoginCommandTest {
     };
   }
 
-  /** The exit code, and all that it has said. */
+  /** Runs a command and returns its exit code followed by its output. */
   private String run(String input, String words) {
     InputStream in = System.in;
     PrintStream out = System.out;

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What holds for all logins, whichever plug-ins there are. */
+/** Tests the properties of logins that do not depend on the plug-ins. */
 @Timeout(120)
 final class LoginKeysTest {
   private static final String RIGHT = "right";

@@ -30,7 +30,7 @@ import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** That of some organisation, for its people and servers. */
+/** An organization's own CA, which issues certificates to its users and servers. */
 final class OtherAuthority {
   private final Key key = Authority.found(Instant.now()).key();
   private long serial;
@@ -43,7 +43,10 @@ final class OtherAuthority {
     return issue(subject, Key.pair(), KeyPurposeId.id_kp_clientAuth, Duration.ofDays(1));
   }
 
-  /** Of one at 127.0.0.1. With RSA: slapd's GnuTLS does not read the JDK's keys of P-256. */
+  /**
+   * Issues a server key for 127.0.0.1. Uses RSA, because slapd's GnuTLS cannot read the JDK's P-256
+   * keys.
+   */
   Key server() throws Exception {
     return issue("CN=server", rsa(), KeyPurposeId.id_kp_serverAuth, Duration.ofDays(1));
   }
@@ -76,7 +79,7 @@ final class OtherAuthority {
         List.of(new JcaX509CertificateConverter().getCertificate(draft.build(signer()))));
   }
 
-  /** A list with that one, as PEM. */
+  /** Returns a PEM-encoded CRL that revokes the given certificate. */
   String revoke(Key issued) throws IOException, OperatorCreationException {
     Date now = Date.from(Instant.now());
     byte[] list =

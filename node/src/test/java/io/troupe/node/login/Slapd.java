@@ -12,11 +12,14 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Debian's LDAP server on two ports of the loopback, with a few users. Close ends it. */
+/** Runs Debian's slapd on two loopback ports, with a few users. Closing it stops the server. */
 final class Slapd implements AutoCloseable {
   private static final Path PROGRAM = Path.of("/usr/sbin/slapd");
 
-  /** It takes a name without a password, as some servers do; only who is bound may search. */
+  /**
+   * Accepts a bind with a DN but no password, as some servers do. Searches outside {@code ou=open}
+   * require a bind.
+   */
   private static final String CONFIG =
       """
       include /etc/ldap/schema/core.schema

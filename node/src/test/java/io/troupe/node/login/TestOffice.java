@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
-/** Both ports of an office in this process, by a clock of the test. */
+/** Runs the CA and login servers in this process, with a manual clock. */
 final class TestOffice implements AutoCloseable {
   static final String NODE = "127.0.0.1:1";
   static final VolumeId HOME = new VolumeId(UUID.randomUUID());
@@ -88,7 +88,7 @@ final class TestOffice implements AutoCloseable {
     word = LoginWord.decode(asOperator(Clerk.INVITE_USERS).getFirst());
   }
 
-  /** With those below {@code troupe.login}. */
+  /** Returns a configuration with the given settings under {@code troupe.login}. */
   static Config config(String settings) {
     return Configuration.load(
         Optional.empty(),
@@ -122,7 +122,7 @@ final class TestOffice implements AutoCloseable {
     return Offices.ask(word.office(), word.trust(), shown, words);
   }
 
-  /** From a machine where the user has that uid and gid. */
+  /** Logs in from a machine on which the user's uid and gid are {@code local}. */
   Key logIn(int local, Optional<Key> shown, String... proof) throws IOException {
     KeyPair pair = Key.pair();
     List<String> words =
@@ -144,7 +144,7 @@ final class TestOffice implements AutoCloseable {
     return logIn(500, Optional.of(shown), LoginDesk.CERTIFICATE);
   }
 
-  /** With the authentication of the settings, and the same numbers for all. */
+  /** Creates a fixture with the configured authentication, which maps all users to the same ids. */
   static TestOffice forAnybody(String settings) throws IOException {
     Plugins plugins =
         new Plugins(

@@ -28,7 +28,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** An OpenID provider on the loopback, as far as tokens are checked by it. */
+/**
+ * An OpenID provider on the loopback interface, with only the endpoints needed to verify tokens.
+ */
 public final class TestProvider implements AutoCloseable {
   final String issuer;
   final ECKey key = newKey("first");
@@ -75,7 +77,7 @@ public final class TestProvider implements AutoCloseable {
     return new ECKeyGenerator(Curve.P_256).keyID(id).generate();
   }
 
-  /** Below {@code troupe.login}. */
+  /** Returns the settings for this provider, relative to {@code troupe.login}. */
   public String settings() {
     return "authentication = openid, openid { issuer = \"%s\", audience = troupe }\n"
         .formatted(issuer);

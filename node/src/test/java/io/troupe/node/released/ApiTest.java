@@ -33,17 +33,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Programs that were written against an earlier version go on working: what its public classes
- * offered is there, and does for a compiler and for compiled classes.
+ * Tests that the public API is source- and binary-compatible with earlier versions.
  *
- * <p>The recorded jars are without code. One of this version, to be kept when it is released, is
- * {@code target/api.jar} after the test.
+ * <p>The recorded jars contain no code. The test writes this version's jar to {@code
+ * target/api.jar}, to be recorded at release.
  */
 class ApiTest {
   private static final Path RECORDED = Path.of("src/test/resources/released");
   private static final Path NOW = Path.of("target/api.jar");
 
-  /** Only we implement the interfaces. */
+  /** Changes that are allowed, because only Troupe implements the interfaces. */
   private static final Set<JApiCompatibilityChangeType> FOR_IMPLEMENTERS =
       Set.of(
           JApiCompatibilityChangeType.METHOD_ADDED_TO_INTERFACE,
@@ -145,7 +144,7 @@ class ApiTest {
     }
   }
 
-  /** Of all modules, whether they are folders or jars. */
+  /** Returns the class names of all modules, from both directories and jars. */
   private static Set<String> ownClasses() throws IOException {
     Set<String> names = new TreeSet<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {

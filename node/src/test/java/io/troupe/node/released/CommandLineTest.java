@@ -23,8 +23,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Scripts and configurations of an earlier version go on working. This version's verbs are in
- * {@code target/verbs.txt} after the test, to be kept when it is released.
+ * Tests that scripts and configurations of earlier versions keep working. It writes this version's
+ * subcommands to {@code target/verbs.txt}, to be recorded at release.
  */
 class CommandLineTest {
   private static final Path RECORDED = Path.of("src/test/resources/released");
@@ -62,7 +62,10 @@ class CommandLineTest {
     assertThat(verbs()).contains("mkvol", "mkvol --node takes 1", "up --mount takes 1");
   }
 
-  /** A line for each verb, each name of a flag with what it takes, and what may stand without. */
+  /**
+   * Returns one line per subcommand, option name and positional argument, the last two with their
+   * arity.
+   */
   static Set<String> verbs() {
     Set<String> lines = new TreeSet<>();
     collect("", new CommandLine(TroupeCommand.class).getCommandSpec(), lines);

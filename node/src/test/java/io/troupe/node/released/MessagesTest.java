@@ -19,9 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Nodes of an earlier version understand this one's, and what they stored is read: messages and
- * records keep their numbers, and only grow. Those of this version are in {@code
- * target/messages.txt} after the test, to be kept when it is released.
+ * Tests that messages and stored records stay compatible with earlier versions: they keep their ids
+ * and only gain components. It writes this version's list to {@code target/messages.txt}, to be
+ * recorded at release.
  */
 class MessagesTest {
   private static final Path RECORDED = Path.of("src/test/resources/released");
@@ -33,7 +33,7 @@ class MessagesTest {
     }
   }
 
-  /** Kryo's number, class, and the types of its components or its constants. */
+  /** Maps each Kryo id to its class name, followed by its component types or enum constants. */
   private static Map<Integer, List<String>> messages() {
     Map<Integer, List<String>> all = new TreeMap<>();
     for (KryoRegistrations r : ServiceLoader.load(KryoRegistrations.class)) {

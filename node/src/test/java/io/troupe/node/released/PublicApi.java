@@ -25,9 +25,9 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * What programs are written against: the public classes of the Java client, the engine and the
- * journal plugins, and the values that their signatures name; no messages, and not what a node
- * wires itself together with. Written to a jar without any code.
+ * Writes the public API to a jar without code. The API consists of the public classes of the Java
+ * client, the engine and the journal plugins, and the value types in their signatures. It excludes
+ * messages and a node's internal wiring.
  */
 final class PublicApi {
   private static final Set<String> PACKAGES =
@@ -56,9 +56,9 @@ final class PublicApi {
   }
 
   /**
-   * Writes it.
+   * Writes the jar.
    *
-   * @param all the names of all classes, as {@code io/troupe/lsm/Store}
+   * @param all the names of all classes, such as {@code io/troupe/lsm/Store}
    */
   static void write(ClassLoader classes, Set<String> all, Path jar) throws IOException {
     PublicApi api = new PublicApi(classes);
@@ -128,7 +128,7 @@ final class PublicApi {
     return flags.contains(AccessFlag.PUBLIC) || flags.contains(AccessFlag.PROTECTED);
   }
 
-  /** A signature names what a descriptor does not, such as the elements of a list. */
+  /** Prefers the generic signature, which unlike the descriptor includes type arguments. */
   private void seeTypes(String descriptor, AttributedElement element) {
     String types =
         element

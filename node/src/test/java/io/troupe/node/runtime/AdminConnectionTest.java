@@ -19,7 +19,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How short subcommands connect to a node. */
+/** Tests how short-lived subcommands connect to a node. */
 final class AdminConnectionTest {
   /** An ActorSystem cannot start with this setting. */
   private static final Config NO_ACTOR_SYSTEM =

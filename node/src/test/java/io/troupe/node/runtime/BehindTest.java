@@ -50,7 +50,7 @@ final class BehindTest {
     assertThat(Behind.of(view, new NodeId(new UUID(0, 4)), List.of())).isEqualTo(new Behind(0, 0));
   }
 
-  /** Where most of those are lost who kept it, it is being removed for ever. */
+  /** If a majority of its members is lost, the volume's removal never finishes. */
   @Test
   void lacksNothingOfAVolumeThatIsRemoved() {
     List<GroupProgress> withoutMaster = List.of(member(0, false, 0), member(1, false, 0));

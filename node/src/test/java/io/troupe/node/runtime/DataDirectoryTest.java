@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class DataDirectoryTest {
   @TempDir Path dir;
 
-  /** A start as a node does it, with files in the places of its stores. */
+  /** Simulates a node's start, with placeholder files for its stores. */
   private static NodeId start(Path data, boolean osd, String giveUp) throws IOException {
     try (DataDirectory d = DataDirectory.open(data, osd, giveUp)) {
       boolean hadContent = Files.exists(d.lsm().resolve("CURRENT"));
@@ -138,7 +138,7 @@ final class DataDirectoryTest {
     }
     assertThat(start(dir, false, "")).isEqualTo(first);
 
-    // Before the store knew of it.
+    // Simulate a crash before the LSM store recorded the object store.
     Files.createDirectory(dir.resolve("objects"));
     Files.writeString(
         dir.resolve("objects/owner"), "node " + first + "\nobjects " + first.uuid() + "\n");
@@ -180,7 +180,7 @@ final class DataDirectoryTest {
 
     assertThat(next).isNotEqualTo(first);
     assertThat(dir.resolve("objects/lost-1/segment-00000001")).hasContent("content of " + first);
-    // Left in the command line it gives nothing else up.
+    // If the option stays on the command line, it accepts no further loss.
     assertThat(start(dir, true, lost)).isEqualTo(next);
     delete(dir.resolve("lsm"));
     assertThatThrownBy(() -> start(dir, true, lost)).hasMessageContaining("is missing");
@@ -224,7 +224,7 @@ final class DataDirectoryTest {
     assertThat(refusal(mine)).contains(mine.resolve("lsm") + " belongs to node");
   }
 
-  /** It would be read by an index that was written for what came after it. */
+  /** The old object store would be read with the index of its replacement. */
   @Test
   void refusesContentThatWasGivenUp() throws IOException {
     start(dir, true, "");
@@ -236,7 +236,7 @@ final class DataDirectoryTest {
     assertThat(refusal(dir)).contains("does not match the index");
   }
 
-  /** As every version up to 1ef71b5 left it. */
+  /** Release 0.1 wrote no owner markers. */
   @Test
   void marksADirectoryThatHasNoOwnersYet() throws IOException {
     NodeId first = start(dir, true, "");
@@ -249,7 +249,7 @@ final class DataDirectoryTest {
     assertThat(refusal(dir)).contains(dir.resolve("objects") + " is missing");
   }
 
-  /** It would be taken for another node's when its disk is mounted. */
+  /** Otherwise the real object store would be rejected as foreign once its disk is mounted. */
   @Test
   void refusesToBeginContentAnewWhereNoneHasAnOwnerYet() throws IOException {
     NodeId first = start(dir, true, "");
@@ -269,7 +269,7 @@ final class DataDirectoryTest {
     assertThat(start(dir, true, "")).isEqualTo(first);
   }
 
-  /** Up to 1ef71b5 that was written before the port was taken, say. */
+  /** Release 0.1 wrote node.id before steps that could fail, such as binding the port. */
   @Test
   void takesAnEarlierFirstStartForOneThatFailed() throws IOException {
     NodeId first = start(dir, false, "");
@@ -283,7 +283,7 @@ final class DataDirectoryTest {
     assertThat(refusal(dir)).contains(dir.resolve("lsm") + " is missing");
   }
 
-  /** On a full disk it has to run for files to be deleted. */
+  /** On a full disk, the node must run so that files can be deleted. */
   @Test
   void goesOnWhereAnEarlierDirectoryCannotBeMarked() throws IOException {
     NodeId first = start(dir, true, "");
@@ -323,7 +323,7 @@ final class DataDirectoryTest {
     assertThatThrownBy(() -> DataDirectory.open(file)).hasMessageContaining("not a directory");
   }
 
-  /** As where a user has no home directory. */
+  /** This happens to a user without a home directory. */
   @Test
   void saysWhyADirectoryAboveItCannotBeMade() {
     assertThatThrownBy(() -> DataDirectory.open(Path.of("/proc/troupe/data")))

@@ -13,7 +13,7 @@ final class ListenAddressTest {
   private static final Config AUTO =
       ConfigFactory.parseString("troupe.node { host = auto, port = 0 }");
 
-  /** Who does not know that it is the first seed begins no cluster. */
+  /** A node that does not recognize itself as the first seed would not bootstrap the cluster. */
   @Test
   void isWhatTheSeedsCallIt() throws IOException {
     assertThat(ListenAddress.of(AUTO, List.of("localhost:0", "127.0.0.2:1"), List.of()))
@@ -22,7 +22,7 @@ final class ListenAddressTest {
     assertThat(ListenAddress.of(AUTO, List.of(), List.of())).isEqualTo("127.0.0.1");
   }
 
-  /** As where /etc/hosts has the machine's own name stand for 127.0.1.1. */
+  /** This happens if /etc/hosts maps the host name to 127.0.1.1. */
   @Test
   void isNoneThatOthersCannotReach() {
     assertThatThrownBy(

@@ -16,7 +16,7 @@ final class PeersTest {
   @Test
   void remembersWhoWasThere() throws IOException {
     new Peers(dir).note(List.of("10.0.0.2:2551", "10.0.0.3:2551"), true);
-    new Peers(dir).note(List.of(), false); // it leaves itself, or was taken out
+    new Peers(dir).note(List.of(), false); // this node leaves or is evicted
 
     assertThat(new Peers(dir).read()).containsExactly("10.0.0.2:2551", "10.0.0.3:2551");
     assertThat(new Peers(dir).former()).isEmpty();
@@ -35,7 +35,7 @@ final class PeersTest {
     assertThat(new Peers(dir).former()).isEmpty();
   }
 
-  /** Else a copy of the directory of a node that is alone would start beside it. */
+  /** Otherwise a copy of a single node's data directory could start next to the original. */
   @Test
   void looksWhereTheNodeItselfRanLast() throws IOException {
     Peers first = new Peers(dir);
@@ -47,7 +47,7 @@ final class PeersTest {
 
     assertThat(next.read()).isEmpty();
     assertThat(next.places()).containsExactly("10.0.0.1:2551");
-    assertThat(next.former()).containsExactly("10.0.0.1:2551"); // where it is gone nobody waits
+    assertThat(next.former()).containsExactly("10.0.0.1:2551"); // not waited for
   }
 
   @Test
@@ -56,7 +56,7 @@ final class PeersTest {
     first.noteOwn("10.0.0.1:2551");
     first.learned(new UUID(1, 2));
 
-    Files.delete(dir.resolve(Peers.CLUSTER)); // as somebody does who moves it to another one
+    Files.delete(dir.resolve(Peers.CLUSTER)); // as when moving to another cluster
 
     assertThat(new Peers(dir).places()).isEmpty();
   }

@@ -42,7 +42,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A new node with seeds and no token. An office stands for a closed seed: both show a key. */
+/**
+ * Tests a new node with seeds but no token. A CA server stands in for a secured seed, because both
+ * present a certificate.
+ */
 @Timeout(120)
 final class SeedsTest {
   private static final Duration LIFETIME = Duration.ofDays(1);
@@ -88,7 +91,7 @@ final class SeedsTest {
     return new Closed(office.address(), key);
   }
 
-  /** Tells this user of it. */
+  /** Registers a seed as a node that this user runs locally. */
   private String own(Closed seed) throws IOException {
     KeyFile file = new KeyFile(home.resolve(UUID.randomUUID() + ".pem"));
     file.write(seed.key());
@@ -103,7 +106,7 @@ final class SeedsTest {
     return server;
   }
 
-  /** Hangs up on TLS. */
+  /** Starts a server that closes TLS connections, as an unauthenticated node does. */
   private String open() throws IOException {
     ServerSocket server = listener();
     Thread.ofVirtual()

@@ -23,20 +23,23 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Lets a guest's request through where its key, or a capability that it has shown, allows that.
- * What was shown is kept until it is valid no more, or pushed out: a guest that is refused shows it
- * again. Thread-safe.
+ * Admits an untrusted client's request if its key, or a capability that it has presented, permits
+ * it. Capabilities are cached until they expire or are evicted; a refused client presents its
+ * capability again. Thread-safe.
  */
 public final class Capabilities {
-  /** Some 20 MB. */
+  /** About 20 MB of heap. */
   private static final int MOST = 100_000;
 
-  /** More than clocks of nodes may differ by. */
+  /** Exceeds the permitted clock skew between nodes. */
   private static final Duration SLACK = Duration.ofSeconds(5);
 
   /** The keys that MRCs sign with. */
   public interface Secrets {
-    /** ENOENT for one that there is not; any other failure may pass. */
+    /**
+     * Looks up a signing key. ENOENT means that it does not exist; any other failure may be
+     * transient.
+     */
     CompletionStage<Result<byte[]>> of(NodeId signer, long number);
   }
 
@@ -51,7 +54,10 @@ public final class Capabilities {
   private final SequencedMap<Subject, Shown> shown = new LinkedHashMap<>();
 
   /**
-   * @param refused is told why, in words that are the same for each of a guest's attempts
+   * Creates a verifier.
+   *
+   * @param refused receives the reason of each denial, with the same text for each retry of a
+   *     client
    */
   public Capabilities(OsdId self, Secrets secrets, InstantSource clock, Consumer<String> refused) {
     this.self = self;
@@ -60,7 +66,7 @@ public final class Capabilities {
     this.refused = refused;
   }
 
-  /** Whether it is to be carried out; else it is answered. */
+  /** Returns true if the request should be executed. Otherwise this method handles the reply. */
   public boolean admit(ObjectRequest request, MemorySegment payload, Responder responder) {
     Optional<Bearer> guest = responder.guest();
     if (request.kind() == ObjectRequest.Kind.SHOW) {
@@ -166,7 +172,7 @@ public final class Capabilities {
     return Optional.ofNullable(shown.get(subject));
   }
 
-  /** One that was overtaken by a newer one takes nothing away. */
+  /** Caches a capability. One that arrives late does not replace a newer one. */
   private synchronized void keep(Bearer guest, int set, Capability c) {
     Instant now = clock.instant();
     for (FileId file : c.covered()) {

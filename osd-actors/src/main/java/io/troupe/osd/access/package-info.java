@@ -1,6 +1,7 @@
 /**
- * What an OSD does for guests: {@link io.troupe.osd.access.Capabilities} stands in front of the
- * Replica entities. Nodes, and clients without a grant, pass it unseen.
+ * Authorization of untrusted clients on an OSD. {@link io.troupe.osd.access.Capabilities} checks
+ * requests before they reach the Replica entities. Nodes, and clients whose key has no grant, are
+ * not checked.
  */
 @NullMarked
 package io.troupe.osd.access;

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
-/** The MRCs of this node's cluster. */
+/** Sends an OSD's drain and path lookup requests to the cluster's MRCs. */
 public record ClusterMrcs(Entities entities, Registry registry, OsdId osd)
     implements Emptying.Mrcs, DamagedFiles.Mrcs {
   private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -93,7 +93,7 @@ public record ClusterMrcs(Entities entities, Registry registry, OsdId osd)
                 partition, r -> new VolumeCommand.FindName(inode, directory, cookie, r), LIMIT));
   }
 
-  /** An answer always comes, or a failure after that time. */
+  /** Waits for a request, which always ends with a reply or a timeout. */
   private static <T> Result<T> await(Supplier<CompletionStage<Result<T>>> question)
       throws InterruptedException {
     CompletionStage<Result<T>> answer;

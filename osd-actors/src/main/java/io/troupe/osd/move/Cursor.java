@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 import java.util.TreeSet;
 
 /**
- * The single pass over the objects of a moving file. It stops where the file ended when the pass
+ * The single pass over the objects of a migrating file. It stops where the file ended when the pass
  * began, so appends cannot outrun it.
  */
 final class Cursor {

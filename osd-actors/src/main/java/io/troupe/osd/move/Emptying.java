@@ -17,48 +17,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the files of an OSD that drains moved to others, while they are in use: asks the MRCs for
- * those whose place it is, with content or without, and for each to see to it; once more until
- * there are none. Thread-safe.
+ * Migrates the files of a draining OSD to other OSDs while they are in use. Each round asks the
+ * MRCs for the files placed on this OSD, with or without data, and requests a migration for each.
+ * Rounds repeat until no file is left. Thread-safe.
  */
 public final class Emptying {
   private static final Logger LOG = LoggerFactory.getLogger(Emptying.class);
 
-  /** Small files take some commits each, one after the other. */
+  /** Even a small file needs several sequential commits. */
   private static final int FILES_AT_ONCE = 16;
 
   private static final long FIRST_LOOK_MILLIS = 20;
   private static final long LAST_LOOK_MILLIS = 500;
 
-  /** An MRC may be about to change, and some seconds do no harm. */
+  /** Outlasts an MRC failover; a delay of a few seconds is harmless. */
   private static final int MOST_REFUSALS = 20;
 
-  /** How often an MRC is asked again for files; the next round asks it, too. */
+  /** Retries of a file listing within one round. The next round tries again. */
   private static final int MOST_FINDS = 3;
 
-  /** A minute in which nothing of a file was copied: others are not to wait for the same OSD. */
+  /** One minute without progress on a file. Other files must not wait behind a stuck target. */
   private static final int MOST_IDLE_LOOKS = 120;
 
-  /** After so many calls what is left is not being deleted. */
+  /** Data that remains after this many checks is not just waiting for deletion. */
   private static final int MOST_CALLS = 6;
 
-  /** Of one round; the others have the same causes, as a rule. */
+  /** The limit per round. Further failures usually have the same causes. */
   private static final int MOST_TOLD = 10;
 
   private static final Set<Errno> PASSES =
       EnumSet.of(Errno.EAGAIN, Errno.EBUSY, Errno.ETIMEDOUT, Errno.ESTALE);
 
-  /** Whom it asks. Each answer comes within some seconds. */
+  /** The requests that a drain sends to the MRCs. Each returns within seconds. */
   public interface Mrcs {
-    /** Why they cannot be asked at all. */
+    /** Returns why the MRCs cannot be asked at all. */
     Optional<String> unable();
 
     List<PartitionId> partitions();
 
-    /** Files whose place this OSD is. */
+    /** Lists the files that are placed on this OSD. */
     Result<FilesFound> find(PartitionId partition, long afterInode) throws InterruptedException;
 
-    /** Has one of them moved, and tells how far that is. */
+    /** Requests the migration of a file and returns its progress. */
     Result<ReplicasStatus> move(FileId file) throws InterruptedException;
 
     /** The file's volume and path, or its id if the path cannot be found quickly. */
@@ -66,16 +66,16 @@ public final class Emptying {
   }
 
   /**
-   * What the last round has come to.
+   * The outcome of the last round.
    *
-   * @param isDone no file has its place here any more
-   * @param stays why those that are left cannot be moved; empty while some are
+   * @param isDone no file is placed on this OSD any more
+   * @param stays why the remaining files cannot be migrated; empty while the drain makes progress
    */
   private record State(boolean isDone, Optional<String> stays) {
     static final State BEGUN = new State(false, Optional.empty());
   }
 
-  /** What one round has found. */
+  /** The counters and the first failure of one round. */
   private static final class Round {
     private long found;
     private long moved;
@@ -105,7 +105,7 @@ public final class Emptying {
       failed("file=" + file, why);
     }
 
-    /** To be called when all moves of the round have ended. */
+    /** Returns the outcome. Call it after all migrations of the round have ended. */
     synchronized State state(Mrcs mrcs) throws InterruptedException {
       if (moved > 0 || cause.isEmpty()) {
         return new State(found == 0, Optional.empty());
@@ -121,7 +121,7 @@ public final class Emptying {
   private volatile boolean isWanted;
   private volatile State state = State.BEGUN;
 
-  /** Since there is content and no file that has its place here. */
+  /** Consecutive checks that found data although no file is placed here. */
   private volatile int calls;
 
   public Emptying(Mrcs mrcs) {
@@ -133,12 +133,12 @@ public final class Emptying {
     this.mostIdleLooks = mostIdleLooks;
   }
 
-  /** Whether no file has its place here any more. */
+  /** Whether no file is placed on this OSD any more. */
   public boolean isDone() {
     return state.isDone();
   }
 
-  /** Why nothing of what is left goes; empty while some does, or nothing is left. */
+  /** Returns why the drain is blocked, or empty if it is progressing or finished. */
   public Optional<String> stays() {
     return state.isDone() && calls > MOST_CALLS
         ? Optional.of("no volume knows it any more")
@@ -146,29 +146,29 @@ public final class Emptying {
   }
 
   /**
-   * Begins a round, if none is under way and something may be left; to be called every few seconds.
+   * Starts a round if none is running and files may remain. Call it every few seconds.
    *
-   * @param hasContent there is content, which may be that of files that are being deleted
+   * @param hasContent the OSD still has data, possibly of files that are being deleted
    */
   public void begin(boolean hasContent) {
     isWanted = true;
     calls = state.isDone() && hasContent ? calls + 1 : 0;
-    // An MRC may have given a new file its place here before it knew; less and less likely.
+    // An MRC may have placed a file here before it learned of the drain. Recheck with backoff.
     boolean isDue = !state.isDone() || Integer.bitCount(calls) == 1;
     if (isDue && underWay.compareAndSet(false, true)) {
       Thread ignored = Thread.ofVirtual().name("osd-empties").start(this::round);
     }
   }
 
-  /** Begins no more moves, and knows nothing any more. What was begun goes on. */
+  /** Starts no further migrations and resets the state. Running migrations continue. */
   public void end() {
     isWanted = false;
     state = State.BEGUN;
   }
 
   /**
-   * Begins no more moves, since the node stops. What was found out holds: heartbeats go on telling
-   * it for a moment, and the last one says for ever whether the OSD was empty.
+   * Starts no further migrations, because the node is stopping. The state is kept: heartbeats still
+   * report it, and the last one records permanently whether the OSD was empty.
    */
   public void stop() {
     isWanted = false;
@@ -221,7 +221,7 @@ public final class Emptying {
     }
   }
 
-  /** Who has just handed a partition over refuses. */
+  /** Lists files with retries, because an MRC that has just handed over the partition refuses. */
   private Result<FilesFound> find(PartitionId partition, long after) throws InterruptedException {
     Result<FilesFound> answer = mrcs.find(partition, after);
     for (int i = 0;
@@ -251,7 +251,7 @@ public final class Emptying {
     }
   }
 
-  /** Until it is done, which takes as long as it takes while it gets on; else why it is not. */
+  /** Polls a migration for as long as it makes progress. Returns the failure, if any. */
   private Optional<Result.Failed<ReplicasStatus>> move(FileId file) throws InterruptedException {
     long pause = FIRST_LOOK_MILLIS;
     int refusals = 0;
@@ -272,7 +272,7 @@ public final class Emptying {
           }
         }
         case Result.Failed<ReplicasStatus> f when f.errno() == Errno.ENOENT -> {
-          return Optional.empty(); // somebody has removed it meanwhile
+          return Optional.empty(); // the file was deleted meanwhile
         }
         case Result.Failed<ReplicasStatus> f -> {
           if (!PASSES.contains(f.errno()) || ++refusals > MOST_REFUSALS) {

@@ -18,12 +18,13 @@ import java.util.OptionalLong;
  * barrier: it is sent after all earlier transfers have ended, and later ones wait for its reply.
  *
  * <p>The attempt is complete when the target has synced and nothing has changed since that sync was
- * sent. The first sync runs beside writes. If the file did change, clients pause for a second one.
+ * sent. The first sync runs concurrently with writes. If the file did change, clients pause for a
+ * second one.
  */
 final class Mirror {
-  /** The move that this attempt belongs to. */
+  /** The migration that this attempt belongs to. */
   interface Owner {
-    /** {@link #answered} follows. */
+    /** Sends a request to the target; {@link #answered} follows. */
     void ask(Question question);
 
     /** The attempt has come closer to its end. Keeping up with clients does not count. */
@@ -63,7 +64,7 @@ final class Mirror {
   private final Cursor cursor;
   private final MirrorQueue queue = new MirrorQueue();
 
-  /** By object; the value is empty for a transfer of the cursor. */
+  /** Transfers in flight, by object. The value is empty for a transfer of the cursor. */
   private final Map<Long, Optional<MirrorQueue.Change>> inFlight = new HashMap<>();
 
   private int cursorTransfers;
@@ -80,7 +81,7 @@ final class Mirror {
   private boolean syncCoversAll;
   private boolean paused;
 
-  /** Until the pause ends, or until the next one may begin. */
+  /** Time until the pause ends, or until the next one may begin. */
   private long pauseMillis;
 
   /** For how long changes have been queued without any acknowledgement. */
@@ -103,7 +104,7 @@ final class Mirror {
     return ticket;
   }
 
-  /** What the cursor has copied. */
+  /** Returns the bytes that the cursor has copied. */
   long copiedBytes() {
     return copiedBytes;
   }
@@ -313,7 +314,7 @@ final class Mirror {
 
   private void failed(Result.Failed<Long> failure) {
     switch (failure.errno()) {
-      case EDQUOT -> owner.progressed(); // other moves hold this OSD's transfer buffers
+      case EDQUOT -> owner.progressed(); // other migrations hold this OSD's transfer buffers
       case EBUSY, ETIMEDOUT -> owner.delayed(failure.detail());
       case ESTALE, EAGAIN -> owner.restart(failure.detail());
       default -> owner.abort(failure);

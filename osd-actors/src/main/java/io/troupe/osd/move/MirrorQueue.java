@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The changes to a moving file that the target has not acknowledged. It holds block numbers and no
- * data: blocks are read when they are sent, so a retry never sends outdated bytes.
+ * The changes to a migrating file that the target has not acknowledged. It holds block numbers and
+ * no data: blocks are read when they are sent, so a retry never sends outdated bytes.
  *
  * <p>The <em>lag</em> measures these changes in blocks, and clients wait while it exceeds a limit.
  * While that limit is above its goal, each acknowledgement gives only half of its blocks back to
@@ -24,10 +24,13 @@ final class MirrorQueue {
   /** The lag that is left for the pause before the switch: 1 MiB. */
   private static final int FINAL_WINDOW = 256;
 
-  /** What a round trip adds to the lag, beyond its blocks. */
+  /** The lag that a round trip adds, beyond its blocks. */
   private static final int REQUEST_COST = 16;
 
-  /** Together about 10 MiB of heap. Only reached while the target is stalled. */
+  /**
+   * Both limits together allow about 10 MiB of heap. They are only reached while the target is
+   * stalled.
+   */
   private static final int MAX_OBJECTS = 65_536;
 
   private static final int MAX_TRUNCATES = 1024;

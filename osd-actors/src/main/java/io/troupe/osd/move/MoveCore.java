@@ -17,21 +17,22 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a file's data from this OSD to another one. A {@link Mirror} brings the target up to date,
- * and one commit here then switches ownership. If either OSD loses state before the switch, the
- * move restarts under a new number; if it makes no progress, it is aborted. After the switch this
- * OSD redirects clients, until the MRC knows the new location and no client uses the old one.
+ * Migrates a file's data from this OSD to another one. A {@link Mirror} brings the target up to
+ * date, and one commit here then switches ownership. If either OSD loses state before the switch,
+ * the migration restarts under a new number; if it makes no progress, it is aborted. After the
+ * switch this OSD redirects clients, until the MRC knows the new location and no client uses the
+ * old one.
  *
- * <p>It follows from what it is told alone: no thread, clock, actor or I/O. Answers to questions of
- * before are known by their tickets.
+ * <p>This is a pure state machine without threads, clocks, actors or I/O. Tickets identify stale
+ * replies.
  */
 public final class MoveCore {
-  /** What it needs done. Nothing of it calls back before it returns. */
+  /** The effects that the core requests. No method calls back into the core before it returns. */
   public interface Surroundings extends Cursor.Listing {
-    /** Commits whose the content is; {@link #noted} or {@link #notCommitted} follows. */
+    /** Commits the migration state; {@link #noted} or {@link #notCommitted} follows. */
     void note(Residence next);
 
-    /** Commits the change; {@link #left} or {@link #notCommitted} follows. */
+    /** Commits the ownership switch; {@link #left} or {@link #notCommitted} follows. */
     void leave(Residence.Gone where);
 
     /** Forgets that the file was ever here; {@link #deleted} or {@link #notCommitted} follows. */
@@ -50,31 +51,34 @@ public final class MoveCore {
     /** Charges copied bytes to the OSD's rate limit; {@link #paced} follows when it allows more. */
     void pace(long ticket, long bytes);
 
-    /** {@link #answered} follows. */
+    /** Sends a request; {@link #answered} follows. */
     void ask(long ticket, Question question);
 
-    /** {@link #due} after that time, and not when it was asked for before. */
+    /** Schedules {@link #due}, replacing any earlier timer. */
     void wakeAfter(Duration delay);
 
-    /** As the record has it. */
+    /** Returns the migration state in the file's record. */
     Residence residence();
 
     int truncateEpoch();
 
-    /** Of what was written or appended here since the Replica began. */
+    /** Returns the append state built from the writes and appends since the entity started. */
     Tail.Places places();
 
-    /** How a sync would be answered now. */
+    /** Returns the reply that a sync would get now. */
     Synced synced();
 
-    /** Who had the content before this OSD, the last one first. */
+    /** Returns the OSDs that had the data before this one, most recent first. */
     List<FormerOsd> former();
 
-    /** The file's deletion, which waited for this, may go on; else why not. */
+    /** Resumes the pending deletion of the file, or fails it. */
     void mayDelete(Optional<Result.Failed<Long>> failure);
   }
 
-  /** An answer of the MRC: the file is open since before it knew. */
+  /**
+   * The MRC's reply if a client has had the file open since before the MRC learned the new
+   * location.
+   */
   public static final long OPEN = 1;
 
   /** Outlasts a failover of the target, and ends before a drain stops waiting for the file. */
@@ -100,10 +104,10 @@ public final class MoveCore {
     LEAVING,
     KEEPING,
     TELLING,
-    /** The MRC knows. */
+    /** Commits that the MRC knows the new location. */
     NOTING_THAT,
     FORGETTING,
-    /** The copy is given up. */
+    /** The migration was aborted, and the target discards its copy. */
     DISCARDING,
     ENDING,
     DELETING,
@@ -114,13 +118,13 @@ public final class MoveCore {
   private final Rules rules;
   private Phase phase = Phase.IDLE;
 
-  /** What comes behind a rest, or is tried again where a commit was refused. */
+  /** The step to run after a backoff, or to retry after a refused commit. */
   private Runnable next = () -> {};
 
   private Duration pause = FIRST_PAUSE;
   private long tickets;
 
-  /** Of the question that is open. */
+  /** The ticket of the outstanding request. */
   private long asked;
 
   /** The current attempt, in the phases RECEIVING, COPYING and LEAVING. */
@@ -130,10 +134,10 @@ public final class MoveCore {
   private String delayCause = NO_REPLY;
   private int restarts;
 
-  /** The other one has heard that the content is its own. */
+  /** Whether the target has acknowledged that it owns the data. */
   private boolean kept;
 
-  /** Why the move was aborted, until the target has discarded its copy. */
+  /** Why the migration was aborted, until the target has discarded its copy. */
   private Optional<Result.Failed<Long>> aborting = Optional.empty();
 
   private long copiedBytes;
@@ -145,9 +149,9 @@ public final class MoveCore {
     this.rules = rules;
   }
 
-  // ---- what the Replica tells
+  // ---- events from the Replica entity
 
-  /** Goes on with what an earlier life has left. */
+  /** Resumes the migration that an earlier entity left unfinished. */
   public void begin() {
     switch (around.residence()) {
       case Residence.Here h -> {}
@@ -157,7 +161,7 @@ public final class MoveCore {
     }
   }
 
-  /** The content is to go there. Where it is on its way that is not changed. */
+  /** Starts a migration to the given OSD. Has no effect if one is already running. */
   public void move(OsdId to) {
     if (phase == Phase.IDLE && around.residence() instanceof Residence.Here && !ended) {
       failure = Optional.empty();
@@ -165,7 +169,7 @@ public final class MoveCore {
     }
   }
 
-  /** Where it goes, or has gone. */
+  /** Returns the target of the running or completed migration. */
   public Optional<OsdId> target() {
     return switch (around.residence()) {
       case Residence.Goes g -> Optional.of(g.to());
@@ -175,17 +179,23 @@ public final class MoveCore {
     };
   }
 
-  /** Whether the other one serves, so that clients may be sent there. */
+  /** Whether the target serves the file, so that clients may be redirected to it. */
   public boolean hasMoved() {
     return kept && around.residence() instanceof Residence.Gone;
   }
 
-  /** What the current attempt has copied of the existing data, without mirrored changes. */
+  /**
+   * Returns the bytes of existing data that the current attempt has copied, without mirrored
+   * changes.
+   */
   public long copiedBytes() {
     return copiedBytes;
   }
 
-  /** Why the last move was aborted. Reported once, and for as long as no new move can start. */
+  /**
+   * Why the last migration was aborted. Reported once, and for as long as no new migration can
+   * start.
+   */
   public Optional<Result.Failed<Long>> takeFailure() {
     Optional<Result.Failed<Long>> told = failure.or(() -> aborting);
     failure = Optional.empty();
@@ -232,9 +242,9 @@ public final class MoveCore {
   }
 
   /**
-   * The file is to be deleted.
+   * Prepares the deletion of the file.
    *
-   * @return whether it may be now; else {@link Surroundings#mayDelete} follows
+   * @return true if it may be deleted now; otherwise {@link Surroundings#mayDelete} follows
    */
   public boolean deletes() {
     Optional<OsdId> to = target();
@@ -253,7 +263,7 @@ public final class MoveCore {
     return false;
   }
 
-  /** It was deleted, or nothing is left to be told of it. */
+  /** Resets the core after the file was deleted, or forgotten at the end of a migration. */
   public void deleted() {
     mirror = null;
     aborting = Optional.empty();
@@ -261,7 +271,7 @@ public final class MoveCore {
     phase = Phase.IDLE;
   }
 
-  /** The Replica is about to stop: nothing new is begun. The next one goes on. */
+  /** Starts no new work, because the entity is stopping. The next entity resumes the migration. */
   public void stop() {
     ended = true;
     mirror = null;
@@ -269,7 +279,7 @@ public final class MoveCore {
 
   // ---- commits
 
-  /** The record says whose the content is. */
+  /** Continues after the migration state was committed. */
   public void noted() {
     if (phase == Phase.NOTING && !ended && around.residence() instanceof Residence.Goes g) {
       mirror = new Mirror(around, new MirrorOwner(), rules, ++tickets, g);
@@ -283,13 +293,13 @@ public final class MoveCore {
     }
   }
 
-  /** The change is made. */
+  /** Continues after the ownership switch was committed. */
   public void left(Residence.Gone where) {
     mirror = null;
     keep(where);
   }
 
-  /** The content cannot be left to another one: something of it is damaged. */
+  /** Aborts the migration because damaged data prevents the switch. */
   public void cannotLeave(Errno errno, String detail) {
     giveUp(new Result.Failed<>(errno, detail));
   }
@@ -331,7 +341,7 @@ public final class MoveCore {
     delayCause = NO_REPLY;
   }
 
-  /** Aborts the move if it has now been without progress for too long. */
+  /** Aborts the migration if it has now been without progress for too long. */
   private boolean timesOutAfter(Duration waited) {
     withoutProgress = withoutProgress.plus(waited);
     if (withoutProgress.compareTo(MAX_WITHOUT_PROGRESS) <= 0) {
@@ -354,7 +364,7 @@ public final class MoveCore {
   }
 
   private void rest(Runnable then) {
-    asked = ++tickets; // what is open does not count any more
+    asked = ++tickets; // invalidates the outstanding request
     phase = Phase.RESTING;
     next = then;
     around.wakeAfter(pause);
@@ -367,7 +377,7 @@ public final class MoveCore {
     return twice.compareTo(longest) < 0 ? twice : longest;
   }
 
-  /** The time that was asked for has passed. Timers fire late, so more may have elapsed. */
+  /** Handles the timer. Timers fire late, so more than the requested delay may have elapsed. */
   public void due(Duration elapsed) {
     if (ended) {
       return;
@@ -386,7 +396,7 @@ public final class MoveCore {
   /**
    * A transfer has ended.
    *
-   * @param result the target's incarnation; EDQUOT if other moves hold all transfer buffers
+   * @param result the target's incarnation; EDQUOT if other migrations hold all transfer buffers
    */
   public void copied(long ticket, long object, long bytes, Result<Long> result) {
     Mirror current = mirror;
@@ -448,7 +458,7 @@ public final class MoveCore {
             around.residence().number(), target().orElseThrow(), around.synced(), false));
   }
 
-  /** It cannot be done: who asks is told why. */
+  /** Aborts the migration and keeps the cause for status queries. */
   private void giveUp(Result.Failed<Long> why) {
     String detail = "cannot move the data to OSD " + target().orElseThrow() + ": " + why.detail();
     failure = Optional.of(new Result.Failed<>(why.errno(), detail));
@@ -463,7 +473,7 @@ public final class MoveCore {
     ask(new Question.Discard(target().orElseThrow(), around.residence().number()));
   }
 
-  // ---- answers
+  // ---- replies
 
   private void ask(Question question) {
     if (!ended) {
@@ -473,15 +483,15 @@ public final class MoveCore {
   }
 
   /**
-   * Somebody has answered, or did not.
+   * Handles the reply to a request, or its timeout.
    *
-   * @param result an incarnation, where that was asked for
+   * @param result the target's incarnation, if the request asked for it
    */
   public void answered(long ticket, Result<Long> result) {
     if (ticket != asked || ended) {
       return;
     }
-    asked = ++tickets; // once
+    asked = ++tickets; // ignores a duplicate reply
     if (phase == Phase.COPYING && mirror != null) {
       mirror.answered(result);
       advance();
@@ -546,7 +556,7 @@ public final class MoveCore {
     }
   }
 
-  // ---- behind the change
+  // ---- after the switch
 
   private void keep(Residence.Gone where) {
     kept = where.isNoted();
@@ -570,7 +580,7 @@ public final class MoveCore {
     ask(new Question.Tell(target().orElseThrow()));
   }
 
-  /** From now on nobody needs this OSD for the file. */
+  /** Commits that the MRC knows the new location. The file then no longer depends on this OSD. */
   private void noteThat(Residence.Gone where) {
     phase = Phase.NOTING_THAT;
     next = () -> noteThat(where);
@@ -589,7 +599,7 @@ public final class MoveCore {
     around.note(new Residence.Here(around.residence().number()));
   }
 
-  /** For people who look for what it waits for. */
+  /** Describes the current phase, for debugging. */
   @Override
   public String toString() {
     return mirror == null ? phase.toString() : phase + ": " + mirror;

@@ -3,8 +3,8 @@ package io.troupe.osd.move;
 import java.time.Duration;
 
 /**
- * How fast an OSD copies content to others, and how much of it is in memory at a time, of all files
- * together: clients come first. Thread-safe.
+ * Limits the bandwidth and buffer memory of all migrations of an OSD, so that clients have
+ * priority. Thread-safe.
  */
 public final class Pace {
   private final double nanosPerByte;
@@ -13,10 +13,10 @@ public final class Pace {
   private long bytesUnderWay;
 
   /**
-   * Sets it.
+   * Creates a throttle.
    *
-   * @param mostBytes in memory; for copies that clients wait for there is as much again
-   * @param now of {@link System#nanoTime}
+   * @param mostBytes limit of buffer memory; doubled for transfers that clients wait for
+   * @param now the current {@link System#nanoTime}
    */
   public Pace(long bytesPerSecond, long mostBytes, long now) {
     this.nanosPerByte = 1e9 / bytesPerSecond;
@@ -25,10 +25,10 @@ public final class Pace {
   }
 
   /**
-   * Takes room for a copy; {@link #leave} gives it back.
+   * Reserves buffer memory for a transfer; {@link #leave} releases it.
    *
-   * @param urgent writes wait until it is done
-   * @return false where others have it: to be asked again in a while
+   * @param urgent client writes are waiting for the transfer
+   * @return false if the memory is in use, in which case the caller retries later
    */
   public synchronized boolean enter(long bytes, boolean urgent) {
     boolean hasRoom =

@@ -9,12 +9,14 @@ import io.troupe.osd.store.FileObjects;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What others are asked for a move. Each may arrive late, or twice. */
+/**
+ * A request from the source of a migration to the target or the MRC. It may arrive late or twice.
+ */
 public sealed interface Question {
-  /** The target of the move. */
+  /** The target of the migration. */
   OsdId to();
 
-  /** The other OSD makes itself ready for copies. */
+  /** The target prepares to receive data. */
   record Receive(OsdId to, int number, int truncateEpoch) implements Question {}
 
   /**
@@ -28,15 +30,15 @@ public sealed interface Question {
     }
   }
 
-  /** It has all copies on its disk; answered with the incarnation that has them. */
+  /** The target syncs all data that it has received, and replies with its incarnation. */
   record Sync(OsdId to) implements Question {}
 
   /**
-   * The content is its own from now on.
+   * The target becomes the owner of the data.
    *
-   * @param places of appends
-   * @param last how a sync is answered here from now on
-   * @param former who had the content before this OSD
+   * @param places the ranges reserved for appends
+   * @param last the source's reply to all later syncs
+   * @param former the OSDs that had the data before the source
    */
   record Keep(
       OsdId to,
@@ -46,7 +48,7 @@ public sealed interface Question {
       Synced last,
       List<FormerOsd> former)
       implements Question {
-    /** Who had it before the other OSD, the last one first. */
+    /** Returns the OSDs that had the data before the target, most recent first. */
     public List<FormerOsd> withThis(OsdId osd) {
       return Stream.concat(Stream.of(new FormerOsd(osd, last)), former.stream())
           .limit(FileObjects.MAX_FORMER)
@@ -54,15 +56,15 @@ public sealed interface Question {
     }
   }
 
-  /** The copy comes to nothing, and goes. */
+  /** The target discards the copy of an aborted migration. */
   record Discard(OsdId to, int number) implements Question {}
 
   /** The file was deleted. */
   record Delete(OsdId to) implements Question {}
 
   /**
-   * The MRC is to tell clients from now on; answered with {@link MoveCore#OPEN} as long as some may
-   * come here all the same.
+   * The MRC records the new location. It replies {@link MoveCore#OPEN} while clients may still
+   * contact the source.
    */
   record Tell(OsdId to) implements Question {}
 }

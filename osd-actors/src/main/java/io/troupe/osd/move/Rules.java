@@ -3,9 +3,12 @@ package io.troupe.osd.move;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** What a move rests on. Only tests leave a rule out, to see it missed. */
+/**
+ * The rules that make a migration correct. Only tests disable a rule, to check that they detect the
+ * fault.
+ */
 public record Rules(Set<Rule> kept) {
-  /** One of them. */
+  /** A rule that a test can disable. */
   public enum Rule {
     /** Writes and hole punches are mirrored to the target. */
     COPY_WHAT_CHANGES,
@@ -15,25 +18,25 @@ public record Rules(Set<Rule> kept) {
     THROTTLE_CLIENTS,
     /** A sync allows the switch only if the file has not changed since it was sent. */
     SYNC_AFTER_LAST_CHANGE,
-    /** The other OSD has all of it on its disk before it serves. */
+    /** The target syncs all data before it serves the file. */
     SYNC_COPIES,
-    /** Where the other one may have lost copies it gets all of them again. */
+    /** If the target may have lost data, everything is copied again. */
     COMPARE_INCARNATIONS,
-    /** What a truncate cuts off may have been copied. */
+    /** Truncates are mirrored, because the truncated data may already have been copied. */
     MIRROR_TRUNCATES,
     /** Data written after a truncate reaches the target after that truncate. */
     TRUNCATE_FIRST,
     /** Blocks that a truncate frees during a read would look damaged. */
     NO_READS_BESIDE_TRUNCATES,
-    /** A copy that comes late, of an earlier attempt, is older than what is there. */
+    /** Delayed data of an earlier attempt is rejected, because it may be stale. */
     NUMBER_ATTEMPTS,
-    /** What an earlier attempt has left is none of the file. */
+    /** The target deletes the data of an earlier attempt first. */
     BEGIN_WITH_NOTHING,
-    /** Who takes an unfinished copy for the content is sent to an MRC. */
+    /** A client that accesses an unfinished copy is referred to the MRC. */
     SEND_CLIENTS_AWAY,
-    /** A file that is deleted is so at the other one, too. */
+    /** Deleting the file also deletes it at the target. */
     DELETE_BOTH,
-    /** Who has the content can say what became of writes to the one before. */
+    /** The new owner can answer syncs for writes that a former owner acknowledged. */
     NAME_WHO_HAD_IT
   }
 

@@ -1,7 +1,7 @@
 /**
- * The content of a file moves from one OSD to another while it is in use. The OSD that has it does
- * that, as all requests come to it: {@link io.troupe.osd.move.MoveCore} says what is to be done,
- * the file's Replica does it.
+ * Migration of a file's data between OSDs while the file is in use. The source OSD drives it,
+ * because it receives all requests: {@link io.troupe.osd.move.MoveCore} decides each step, and the
+ * file's Replica entity executes it.
  */
 @NullMarked
 package io.troupe.osd.move;

@@ -17,20 +17,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells operators which files have lost something, by name and once. MRCs look for one at a time,
- * and may be known only when the first is found. Thread-safe.
+ * Logs the path of each damaged file once. Paths are looked up at the MRCs one at a time. Damage
+ * may be found before the MRCs are known. Thread-safe.
  */
 public final class DamagedFiles {
   private static final Logger LOG = LoggerFactory.getLogger(DamagedFiles.class);
 
-  /** Where more files are bad, some may be told twice, or by number only. */
+  /** With more damaged files than this, some may be reported twice, or only by inode number. */
   private static final int MOST_REMEMBERED = 1000;
 
   private static final int MOST_TRIES = 30;
 
-  /** Whom it asks. */
+  /** The requests that the reporter sends to the MRCs. */
   public interface Mrcs extends NameSearch.Mrcs {
-    /** Empty where there is none, or where some node cannot answer such questions yet. */
+    /**
+     * Returns the volume, or empty if it is unknown or some node does not support path lookups yet.
+     */
     Optional<VolumeRecord> volume(VolumeId id);
   }
 
@@ -46,7 +48,7 @@ public final class DamagedFiles {
     work();
   }
 
-  /** A part of a file is not what was written. */
+  /** Queues a report for a file with corrupt data. */
   public void found(FileId file) {
     synchronized (this) {
       if (waiting.size() == MOST_REMEMBERED || !told.add(file)) {
@@ -60,7 +62,7 @@ public final class DamagedFiles {
     work();
   }
 
-  /** Begins, if nobody is at it. */
+  /** Starts the worker thread unless it is running. */
   private void work() {
     synchronized (this) {
       Mrcs known = mrcs;
@@ -89,17 +91,17 @@ public final class DamagedFiles {
     return Optional.ofNullable(waiting.poll());
   }
 
-  /** Its name is looked for when somebody comes by the damage again. */
+  /** Allows another lookup when the damage is next detected. */
   private synchronized void forget(FileId file) {
     told.remove(file);
   }
 
-  /** False where nobody could be asked. */
+  /** Returns false if no MRC could be reached. */
   private static boolean isTold(Mrcs mrcs, FileId file) throws InterruptedException {
     for (int i = 0; i < MOST_TRIES; i++) {
       Optional<VolumeRecord> volume = mrcs.volume(file.volume());
       if (volume.isEmpty()) {
-        TimeUnit.SECONDS.sleep(1); // this node may not have heard of the directory yet
+        TimeUnit.SECONDS.sleep(1); // this node may not have a view of the DIR yet
         continue;
       }
       switch (new NameSearch(mrcs, volume.get()).pathOf(file.inode())) {

@@ -12,20 +12,20 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds out by which path a file can be reached. No record of a file says so, since it may have
- * several names: MRCs look through those of a partition, a step at a time.
+ * Finds a path to an inode. A file can have several names and its record stores none, so the MRCs
+ * scan their partitions' entries in steps.
  */
 public final class NameSearch {
-  /** Deeper ones are told from there on. */
+  /** A deeper path is reported without its leading components. */
   private static final int MOST_DIRECTORIES = 100;
 
   /**
-   * So many times as long as an answer took the MRC is left to others: a partition may have a
-   * billion names, and nobody waits for this one.
+   * The pause after each step, as a multiple of its duration. A partition may have a billion names,
+   * and the search is not urgent.
    */
   private static final int REST = 4;
 
-  /** Whom it asks. */
+  /** Runs one step of the scan at an MRC. */
   public interface Mrcs {
     Result<NameFound> findName(PartitionId partition, long inode, long directory, long cookie)
         throws InterruptedException;
@@ -41,7 +41,7 @@ public final class NameSearch {
     this.volume = volume;
   }
 
-  /** From the volume's root; ENOENT where the file has no name. */
+  /** Returns the path from the volume's root, or ENOENT if the file has no name. */
   public Result<String> pathOf(long inode) throws InterruptedException {
     String path = "";
     long at = inode;
@@ -78,7 +78,9 @@ public final class NameSearch {
     return Result.failed(Errno.ENOENT, "inode " + inode + " has no name");
   }
 
-  /** Its own first: most files are in the partition of their directory. */
+  /**
+   * Lists the inode's own partition first, because most files are in their directory's partition.
+   */
   private List<PartitionId> partitions(long inode) {
     List<PartitionId> all = new ArrayList<>(volume.partitionIds());
     PartitionId own = PartitionId.ofInode(volume.id(), inode);

@@ -1,4 +1,4 @@
-/** Names of files for people: an OSD knows them by number. */
+/** Resolves inode numbers, which are all that an OSD knows of files, to paths for operators. */
 @NullMarked
 package io.troupe.osd.names;
 

@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
  * cost several times as much as the transfer. All writes share one segment sync and one commit.
  *
  * <p>It takes the place of a file's entity by opening the file exclusively, and serves only the
- * simple case. It declines a file whose entity is running, that is deleted or moving, or on which
- * anything fails; the client then asks the entity. It writes only to files that have never had a
- * commit, so a repeated or late batch cannot overwrite newer data.
+ * simple case. It declines a file whose entity is running, that is deleted or migrating, or on
+ * which anything fails; the client then asks the entity. It writes only to files that have never
+ * had a commit, so a repeated or late batch cannot overwrite newer data.
  *
  * <p>Used by one thread at a time, which may wait for the disk.
  */
@@ -67,7 +67,7 @@ final class BatchExecution {
     this.disk = disk;
   }
 
-  /** Replies in the end, unless the client has given up before. */
+  /** Executes the batch and eventually replies, unless the client has already given up. */
   void run() {
     ObjectTask carrier = task.carrier();
     if (!carrier.answer().begin()) {

@@ -23,46 +23,46 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commits of a replica, one at a time: which is next, who waits for it, and when it is tried
- * again where the index had no room, or too much to do. What is asked for while one runs is begun
- * when that is done.
+ * Runs a replica's commits one at a time. It chooses the next commit, tracks the requests that wait
+ * for it, and retries if the index is full or overloaded. Requests that arrive during a commit wait
+ * for the next one.
  *
- * <p>After a commit of which nobody knows how it ended it ends, too: the next replica reads what is
- * there, and its incarnation tells writers what they have lost.
+ * <p>A commit with an unknown outcome ends the replica. The next entity reads the index, and its
+ * new incarnation tells writers that data was lost.
  */
 final class Commits {
-  /** How often a sync that finds no room is tried again before a stop goes on without it. */
+  /** How often a shutdown retries a sync that finds no space before it drops the data. */
   private static final int STOP_TRIES = 10;
 
   private static final Duration STOP_RETRY = Duration.ofMillis(300);
 
-  /** The log has more to write than it takes in, which passes. */
+  /** The retry delay while the log is temporarily overloaded. */
   static final Duration BUSY_RETRY = Duration.ofMillis(50);
 
-  /** Then those who wait are told to ask again. */
+  /** After this many attempts the waiting requests fail with EBUSY. */
   static final int BUSY_TRIES = 60;
 
   private static final Duration CLEAR_RETRY = Duration.ofSeconds(1);
 
-  /** Who waits for the commit under way. */
+  /** A commit in flight, with the requests that wait for it. */
   private sealed interface Commit {
     record Sync(List<ReplicaRequest.Sync> asked, Durability durability) implements Commit {}
 
-    /** Truncate or delete. */
+    /** A commit that blocks all requests, such as a truncate or delete. */
     record Cut(ReplicaRequest.Asked<Done> asked) implements Commit {}
 
-    /** Nobody does. */
+    /** Purges truncated or deleted objects. No request waits for its result. */
     record Clear() implements Commit {}
 
     record RememberDeletion() implements Commit {}
 
-    /** What an earlier copy has left goes first. */
+    /** Deletes the data of an earlier migration attempt before a new one starts. */
     record Empty(ReplicaRequest.Receive then) implements Commit {}
 
     record Move(Moving.Wish wish) implements Commit {}
   }
 
-  /** Has the store begin one. */
+  /** Starts a commit in the store. */
   interface Beginning {
     CompletionStage<Void> begin() throws StoreFailure;
   }
@@ -75,22 +75,25 @@ final class Commits {
   private final Writes writes;
   private @Nullable Commit underWay;
 
-  /** To be answered by the next sync. */
+  /** The requests that the next sync will answer. */
   private List<ReplicaRequest.Sync> nextSync = new ArrayList<>();
 
-  /** What those need who ask for it; where nobody does, the disk has time. */
+  /**
+   * The strictest durability that the waiting requests need. A background sync needs no immediate
+   * flush.
+   */
   private Durability nextDurability = Durability.INTERVAL;
 
-  /** A sync is due without anybody asking for it. */
+  /** Whether a background sync is due. */
   private boolean syncDue;
 
   /** The staged blocks have been in the index for a sync interval. */
   private boolean destageDue;
 
-  /** The last commit found no room for its index records. */
+  /** Whether the last commit found no space for its index records. */
   private boolean noRoom;
 
-  /** No commit is begun before {@link #due}. */
+  /** No commit starts before {@link #due}. */
   private boolean paused;
 
   private boolean timerRuns;
@@ -116,9 +119,9 @@ final class Commits {
     objects.allowStaging();
   }
 
-  // ---- what may go on beside one
+  // ---- requests that may run during a commit
 
-  /** Whether everybody waits for the one under way. */
+  /** Whether the commit in flight blocks all requests. */
   boolean areForAll() {
     return switch (underWay) {
       case Commit.Cut c -> true;
@@ -132,8 +135,8 @@ final class Commits {
   }
 
   /**
-   * What a slow sync leaves behind has a bound: as much again as began it. One that is tried again
-   * takes nothing more with it, or it would grow with each attempt.
+   * Whether a write may run. At most one more commit's worth of data accumulates during a sync. A
+   * retried sync admits no writes, or it would grow with each attempt.
    */
   boolean mayWrite() {
     boolean hasRoom = !objects.fillsCommit(settings.maxDirtyObjects());
@@ -142,7 +145,7 @@ final class Commits {
         : underWay instanceof Commit.Sync && hasRoom && !objects.wasRefused();
   }
 
-  /** Whether the index had no room for what was written, and that is as much as may wait. */
+  /** Whether the index is out of space and the dirty data has reached its limit. */
   boolean areFull() {
     return noRoom && objects.fillsCommit(settings.maxDirtyObjects());
   }
@@ -151,19 +154,22 @@ final class Commits {
     return underWay == null && !paused;
   }
 
-  // ---- what is to be committed
+  // ---- starting commits
 
-  /** For who changes more than bytes: truncates, deletes, and what another OSD has to say. */
+  /**
+   * Starts a commit that blocks all requests: a truncate, a delete, or a migration request from
+   * another OSD.
+   */
   void cut(ReplicaRequest.Asked<Done> asked, Beginning beginning) {
     begin(new Commit.Cut(asked), beginning);
   }
 
-  /** Removes what an earlier copy has left; then it is that request's turn again. */
+  /** Deletes the data of an earlier migration attempt, and then requeues the request. */
   void emptyFor(ReplicaRequest.Receive next) {
     begin(new Commit.Empty(next), objects::delete);
   }
 
-  /** Somebody still asks for the file, which was deleted. */
+  /** Renews an old tombstone, because a client still accesses the deleted file. */
   void rememberDeletion() {
     if (objects.isDeletionOld() && mayBegin()) {
       begin(new Commit.RememberDeletion(), objects::rememberDeletion);
@@ -176,7 +182,7 @@ final class Commits {
     beginNext();
   }
 
-  /** Something was written, which may be as much as is to wait for a sync. */
+  /** Starts a sync if a write has brought the dirty data to its limit. */
   void written() {
     if (objects.fillsCommit(settings.maxDirtyObjects()) && !noRoom) {
       syncDue = true;
@@ -184,7 +190,6 @@ final class Commits {
     }
   }
 
-  /** The time has passed that was asked for. */
   void due() {
     timerRuns = false;
     destageDue |= !paused && objects.hasStagedBlocks();
@@ -192,7 +197,7 @@ final class Commits {
     syncDue = stopping || objects.isDirty();
   }
 
-  /** Begins what is next, if it may, and sees to it that a sync comes sooner or later. */
+  /** Starts the next commit if possible, and schedules a sync for any remaining dirty data. */
   void goOn() {
     beginNext();
     boolean hasWork = objects.isDirty() || (objects.hasStagedBlocks() && !stopping);
@@ -239,7 +244,7 @@ final class Commits {
       objects.destage();
       syncDue |= objects.isDirty();
     }
-    // Others may go on with it, but for what waits here for it.
+    // During a stop, leave the purge to the next entity unless requests are waiting for it.
     boolean clears = objects.isToBeCleared() && !(stopping && requests.waiting() == 0);
     boolean syncs = !nextSync.isEmpty() || (syncDue && objects.isDirty());
     if (clears && !(syncs && hasJustCleared)) {
@@ -248,11 +253,11 @@ final class Commits {
     } else if (syncs) {
       hasJustCleared = false;
       beginSync();
-      beginNext(); // where there was nothing to sync
+      beginNext(); // in case there was nothing to sync
     }
   }
 
-  /** Whether a commit was begun that a move needs. */
+  /** Starts the commit that a migration has requested, and returns whether one was started. */
   private boolean beginMove() {
     if (moving.wish().isEmpty() || stopping || (moving.wantsAll() && requests.reads() > 0)) {
       return false;
@@ -281,16 +286,22 @@ final class Commits {
     }
   }
 
-  // ---- how syncs are answered
+  // ---- replies to syncs
 
-  /** All that was acknowledged here is on the disks of who has the content now. */
+  /**
+   * Returns the reply to a sync. After a migration, all writes acknowledged here are durable at the
+   * new owner.
+   */
   private Synced synced() {
     return objects.residence() instanceof Residence.Gone g
         ? g.last()
         : new Synced(objects.incarnation(), Boot.ID, objects.ranking().counts());
   }
 
-  /** What an OSD acknowledged that had the content before is on the disk here, or was never. */
+  /**
+   * Answers a sync on behalf of a former owner. Its acknowledged writes are either durable here or
+   * were lost before the migration.
+   */
   Result<Synced> syncedBy(OsdId former) {
     return switch (objects.residence()) {
       case Residence.Gone g -> Result.failed(Errno.EBUSY, "the content is at OSD " + g.to());
@@ -308,17 +319,17 @@ final class Commits {
         .orElse(Synced.UNKNOWN);
   }
 
-  // ---- how one ends
+  // ---- commit completion
 
   /**
-   * The commit under way has ended.
+   * Handles the end of the commit in flight.
    *
-   * @param failure why it did not succeed
+   * @param failure the cause, or null on success
    */
   void done(@Nullable Throwable failure) {
     Commit done = underWay;
     if (done == null) {
-      return; // it has ended meanwhile
+      return; // the replica has stopped meanwhile
     }
     underWay = null;
     noRoom = false;
@@ -383,7 +394,10 @@ final class Commits {
     }
   }
 
-  /** The index has more to do than it can take in; it is no failure of those who wait. */
+  /**
+   * Retries a commit that the overloaded index refused. The waiting requests fail only if that
+   * persists.
+   */
   private void again(Commit done, StoreException refusal) {
     boolean tooOften = ++busyTries > BUSY_TRIES || lacksQuorum(refusal);
     if (tooOften) {
@@ -412,19 +426,19 @@ final class Commits {
     return refusal.getCause() instanceof NoQuorumException;
   }
 
-  /** What was not durable is lost to everybody's knowledge. */
+  /** Ends the replica and declares its unsynced data lost. */
   private void end(Commit commit, Throwable failure) {
     ended = true;
     around.failed(failure);
     objects.abandon();
-    // Of a move the next replica reads what has become of it.
+    // The next entity reads the outcome of a migration commit from the index.
     refuse(
         commit,
         isElsewhere(failure) ? Errno.EBUSY : Errno.EIO,
         "a commit failed: " + rootOf(failure));
   }
 
-  /** Tells those who wait for it, if anybody does. */
+  /** Fails the requests that wait for the commit. */
   private static void refuse(Commit commit, Errno errno, String detail) {
     switch (commit) {
       case Commit.Sync s -> ReplicaRequest.answer(s.asked(), Result.failed(errno, detail));
@@ -436,7 +450,7 @@ final class Commits {
     }
   }
 
-  /** Whoever asks again asks the one that serves now, who knows what has become of it. */
+  /** Whether the client should retry at the current master, which knows the commit's outcome. */
   private static boolean isElsewhere(Throwable failure) {
     Throwable root = rootOf(failure);
     return root instanceof ServedElsewhereException
@@ -447,9 +461,9 @@ final class Commits {
     return t instanceof CompletionException && t.getCause() != null ? t.getCause() : t;
   }
 
-  // ---- how all end
+  // ---- shutdown
 
-  /** Everything is to be durable, and nothing new comes. */
+  /** Starts the final sync. No new writes arrive afterwards. */
   void stop() {
     stopping = true;
     syncDue = true;
@@ -459,12 +473,15 @@ final class Commits {
     return stopping;
   }
 
-  /** Whether none is under way, and after {@link #stop} none is needed. */
+  /** Whether no commit is in flight and, after {@link #stop}, none is needed. */
   boolean areAtRest() {
     return underWay == null && (!objects.isDirty() || ended || stopTriesLeft <= 0);
   }
 
-  /** No sync has told anybody that these bytes are durable; the next incarnation tells the rest. */
+  /**
+   * Drops dirty data that no sync has acknowledged. The next incarnation reveals the loss to its
+   * writers.
+   */
   private void giveUp() {
     if (objects.isDirty()) {
       around.gaveUp(objects.dirtyObjects());
@@ -472,13 +489,13 @@ final class Commits {
     refuseNext(Errno.ENOSPC, "no room for the object index");
   }
 
-  /** Tells those who wait for a sync that was not begun. */
+  /** Fails the requests that wait for a sync that has not started. */
   void refuseNext(Errno errno, String detail) {
     ReplicaRequest.answer(nextSync, Result.failed(errno, detail));
     nextSync.clear();
   }
 
-  /** The replica is gone, in order or not. */
+  /** Fails the commit in flight after the replica has stopped, cleanly or not. */
   void left() {
     Commit open = underWay;
     underWay = null;
@@ -488,7 +505,7 @@ final class Commits {
     }
   }
 
-  /** Whether there will be none any more. */
+  /** Whether no further commit will start. */
   boolean haveEnded() {
     return ended;
   }

@@ -39,29 +39,32 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way from this node's Replicas to other OSDs and to MRCs, for content that moves. It may be
- * known only when the first Replicas are there already. Thread-safe.
+ * Sends the migration requests of this node's Replica entities to other OSDs and to MRCs. Entities
+ * may start before it is connected. Thread-safe.
  */
 public final class Elsewhere {
-  /** Copies leave room for clients on a network of a Gbit/s. */
+  /** Leaves bandwidth for clients on a 1 Gbit/s network. */
   private static final long BYTES_PER_SECOND = 64L << 20;
 
-  /** So many copies of the largest objects, or many small ones. */
+  /**
+   * The buffer memory of all transfers together. Transfers that clients wait for may use twice as
+   * much.
+   */
   private static final long BYTES_AT_ONCE = 32L << 20;
 
-  /** As that of a client's attempt. */
+  /** The same as the timeout of a client's attempt. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  /** A disk may be busy, and an empty file be cleared first. */
+  /** The target's disk may be busy, and it may have to purge old objects first. */
   private static final Duration SLOW = Duration.ofSeconds(20);
 
   /**
-   * Clients write again what an OSD has lost that was killed: they ask it every five seconds, and
-   * not the one to which it leaves the file.
+   * The time for clients to replay the writes that a killed OSD has lost. They poll that OSD every
+   * five seconds, but not the migration's target.
    */
   private static final long REWRITTEN_NANOS = Duration.ofSeconds(15).toNanos();
 
-  /** So much of what is read for clients that come to the old place is in memory at a time. */
+  /** Limits the memory for reads that are forwarded from the old location. */
   private static final int PASSED_ON_BYTES = 64 << 20;
 
   private record Ways(
@@ -71,13 +74,13 @@ public final class Elsewhere {
   private final Semaphore passedOn = new Semaphore(PASSED_ON_BYTES);
   private volatile @Nullable Ways ways;
 
-  /** One that copies at most so much in a second. */
+  /** Creates a client with the given rate limit. */
   public Elsewhere(long bytesPerSecond) {
     this.pace =
         new Pace(Math.min(bytesPerSecond, BYTES_PER_SECOND), BYTES_AT_ONCE, System.nanoTime());
   }
 
-  /** From now on others can be reached. */
+  /** Provides the connections to other nodes. */
   public void connect(Entities entities, Registry registry, ObjectStreamClient streams) {
     ways = new Ways(entities, registry, streams, System.nanoTime());
   }
@@ -86,7 +89,7 @@ public final class Elsewhere {
     return Result.failed(Errno.EBUSY, "the OSD has just been started");
   }
 
-  /** Keeps a Replica that is busy with a move from being taken for an idle one. */
+  /** Keeps a migrating entity from being passivated as idle. */
   void wake(OsdId osd, FileId file) {
     Ways w = ways;
     if (w != null) {
@@ -116,7 +119,7 @@ public final class Elsewhere {
             .thenApply(Elsewhere::orLater);
   }
 
-  /** Another member of a set is about to serve. */
+  /** Maps EREMCHG to EBUSY, because another member of the set is about to become master. */
   private static <T> Result<T> orLater(Result<T> answer) {
     return answer instanceof Result.Failed<T>(Errno errno, String detail) && errno == Errno.EREMCHG
         ? Result.failed(Errno.EBUSY, detail)
@@ -124,8 +127,8 @@ public final class Elsewhere {
   }
 
   /**
-   * Reads for a client that believes the content to be here. It hears of the incarnation that it
-   * knows: what this OSD has acknowledged is there.
+   * Forwards a read from a client that uses the old location. The reply carries the incarnation
+   * that the client knows, because the target has all writes that this OSD acknowledged.
    */
   private void read(Residence.Gone from, ObjectTask task) {
     if (!task.answer().begin()) {
@@ -147,7 +150,7 @@ public final class Elsewhere {
                     case Result.Ok<Transfer>(Transfer t) ->
                         task.answer().read(memory, from.last().incarnation(), (int) t.end(), 0);
                     case Result.Failed<Transfer>(Errno errno, String detail) ->
-                        // Whoever is told EBUSY asks again.
+                        // Clients retry after EBUSY.
                         task.answer()
                             .failed(errno == Errno.ETIMEDOUT ? Errno.EBUSY : errno, detail);
                   }
@@ -157,10 +160,10 @@ public final class Elsewhere {
   }
 
   /**
-   * Reads an object here and writes it there.
+   * Reads an object locally and writes it to the target.
    *
-   * @param read is run when the object may be written again
-   * @param done is told the incarnation that has it
+   * @param read runs when the local read has ended and the object may be written again
+   * @param done receives the target's incarnation
    */
   void copy(FileId file, Others.Copy copy, Executor disk, Runnable read, Copied done) {
     long room = copy.sizeBytes();
@@ -195,7 +198,7 @@ public final class Elsewhere {
         });
   }
 
-  /** Learns what a copy came to. */
+  /** Receives the result of a transfer. */
   interface Copied {
     void by(long ticket, long object, long bytes, Result<Long> incarnation);
   }
@@ -207,7 +210,10 @@ public final class Elsewhere {
         .completeOnTimeout(Done.DONE, wait.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** All parts at a time; the first failure is the outcome, and so are two incarnations. */
+  /**
+   * Sends all ranges in parallel. Fails if any range fails, or if the replies have different
+   * incarnations.
+   */
   private CompletionStage<Result<Long>> send(
       FileId file, Others.Copy copy, List<ObjectExport.Range> ranges) {
     if (ranges.stream().anyMatch(r -> r.kind() == ObjectExport.Kind.LOST) && !canSendLostBlocks()) {
@@ -221,7 +227,7 @@ public final class Elsewhere {
               .thenApply(result -> result.map(Transfer::incarnation));
       sent = sent == null ? one : sent.thenCombine(one, Elsewhere::both);
     }
-    return sent == null // it has nothing but holes
+    return sent == null // the object has only holes
         ? ask(copy.to(), file, r -> new ReplicaCommand.Sync(true, r), Synced::incarnation)
         : sent;
   }
@@ -259,7 +265,7 @@ public final class Elsewhere {
     return 0;
   }
 
-  /** Asks what a move needs to know; of a node that was given up nothing is left. */
+  /** Sends a migration request. A decommissioned target counts as having no data. */
   CompletionStage<Result<Long>> ask(ReplicaEntity.Place place, Question question) {
     OsdId here = place.osd();
     FileId file = place.file();
@@ -338,7 +344,10 @@ public final class Elsewhere {
         .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "the MRC does not answer"));
   }
 
-  /** Of a volume that was removed nobody else would say that the file is gone. */
+  /**
+   * Asks the DIR whether the volume was removed, in which case no MRC would report the file as
+   * deleted.
+   */
   private static CompletionStage<Result<Long>> isGone(Registry registry, FileId file) {
     return registry
         .refresh()
@@ -350,7 +359,7 @@ public final class Elsewhere {
         .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "the DIR does not answer"));
   }
 
-  /** Has the OSD check the content that has it. */
+  /** Forwards an integrity check to the OSD that now has the data. */
   void check(OsdId to, FileId file, ReplicaCommand.FindExtents asked) {
     var unused =
         this.<ReplicaExtents, ReplicaExtents>ask(
@@ -358,7 +367,7 @@ public final class Elsewhere {
             .thenAccept(asked.replyTo()::tell);
   }
 
-  /** Has the OSD answer that has the content. */
+  /** Forwards a request to the OSD that now has the data. */
   void passOn(Residence.Gone where, FileId file, ReplicaRequest request) {
     OsdId to = where.to();
     switch (request) {

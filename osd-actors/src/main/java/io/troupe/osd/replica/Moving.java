@@ -27,11 +27,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a {@link ReplicaCore} that gives its content to another OSD, or is given one: carries
- * out what {@link MoveCore} says, as far as it concerns this file's objects.
+ * The part of a {@link ReplicaCore} that migrates the file's data to or from another OSD. It
+ * applies the decisions of {@link MoveCore} to the file's objects.
  */
 final class Moving implements MoveCore.Surroundings {
-  /** Views of clients are less: what has one of these is a copy that another OSD sends. */
+  /**
+   * View numbers from this one on mark migration writes from another OSD. Clients use lower ones.
+   */
   private static final int COPIES = ObjectRequest.COPIES;
 
   /**
@@ -40,9 +42,9 @@ final class Moving implements MoveCore.Surroundings {
    */
   static final int LOST = COPIES >> 1;
 
-  /** A commit that the move needs. */
+  /** A commit that the migration needs. */
   sealed interface Wish {
-    /** Reads and writes may run beside it. */
+    /** Updates the migration state. Reads and writes may run concurrently. */
     record Note(Residence next) implements Wish {}
 
     record Leave(Residence.Gone where) implements Wish {}
@@ -59,7 +61,7 @@ final class Moving implements MoveCore.Surroundings {
   private final Supplier<Tail.Places> places;
   private final BooleanSupplier commitBlocksReads;
 
-  /** Copies that are being read from the disk. */
+  /** The number of transfers that are reading from the disk. */
   private int reads;
 
   private @Nullable Wish wish;
@@ -95,7 +97,7 @@ final class Moving implements MoveCore.Surroundings {
     return Optional.ofNullable(wish);
   }
 
-  /** Whether everybody has to wait until that commit is done. */
+  /** Whether all requests must wait for the pending commit. */
   boolean wantsAll() {
     return wish instanceof Wish.Leave || wish instanceof Wish.Forget;
   }
@@ -186,12 +188,12 @@ final class Moving implements MoveCore.Surroundings {
     return isCopy(view) && (view & LOST) != 0;
   }
 
-  /** Whether another OSD sends it, and no client. */
+  /** Whether the request comes from another OSD instead of a client. */
   static boolean isCopy(int view) {
     return view >= COPIES;
   }
 
-  /** Whether a write is a copy of an attempt that does not count any more. */
+  /** Whether a write belongs to a superseded migration attempt. */
   boolean isOldCopy(int view) {
     return isCopy(view)
         && rules.keep(Rules.Rule.NUMBER_ATTEMPTS)
@@ -211,7 +213,10 @@ final class Moving implements MoveCore.Surroundings {
 
   // ---- deletions
 
-  /** Whether it may be carried out now; else it comes again when the other OSD has done it. */
+  /**
+   * Returns true if the deletion may run now. Otherwise it is requeued once the target has deleted
+   * its copy.
+   */
   boolean deletes(ReplicaRequest.Delete deletion) {
     if (mayDelete || core.deletes()) {
       return true;
@@ -231,21 +236,24 @@ final class Moving implements MoveCore.Surroundings {
     }
   }
 
-  /** Nothing new is begun. */
+  /** Starts no further work and fails the pending deletions. */
   void stop(Errno errno, String detail) {
     wish = null;
     core.stop();
     refuseDeletions(errno, detail);
   }
 
-  /** Nobody waits for the other OSD any more. */
+  /** Fails the deletions that wait for the target. */
   private void refuseDeletions(Errno errno, String detail) {
     List<ReplicaRequest.Delete> refused = List.copyOf(deletions);
     deletions.clear();
     refused.forEach(d -> d.refuse(errno, detail));
   }
 
-  /** A commit may have ended that was begun before the copy was complete. */
+  /**
+   * Mirrors a truncate and cancels a pending switch: the truncate may have started before the copy
+   * was complete.
+   */
   void truncated(ReplicaRequest.Truncate truncate) {
     if (rules.keep(Rules.Rule.MIRROR_TRUNCATES)) {
       wish = wish instanceof Wish.Leave ? null : wish;
@@ -259,19 +267,19 @@ final class Moving implements MoveCore.Surroundings {
     core.deleted();
   }
 
-  // ---- what another OSD asks for
+  // ---- requests from the source
 
-  /** What it means that a copy is announced. */
+  /** The target's assessment of a request to prepare for a migration. */
   enum Announced {
-    /** This attempt was announced before. */
+    /** The request is a duplicate. */
     AGAIN,
-    /** There was a later one. */
+    /** A later attempt has superseded this one. */
     LATE,
-    /** The file has content here that is nobody's copy, or clients that come here. */
+    /** This OSD owns data of the file, or still has clients for it. */
     TAKEN,
-    /** Another OSD is about to copy its part of the file to this one. */
+    /** Another OSD is migrating its stripe column of the file to this one. */
     OF_ANOTHER,
-    /** Something is left of an earlier attempt, or of a time when the file was here. */
+    /** Data remains from an earlier attempt, or from a time when the file was here. */
     OVER_ANOTHER,
     NEW
   }
@@ -300,39 +308,39 @@ final class Moving implements MoveCore.Surroundings {
         : Announced.NEW;
   }
 
-  /** Each part of a striped file counts its attempts by itself. */
+  /** Compares the senders, because each stripe column numbers its attempts separately. */
   private boolean isOfAnother(Optional<OsdId> sender) {
     return objects.residence() instanceof Residence.Comes c && !c.isOf(sender);
   }
 
-  /** Whether what is here is a copy of that attempt, or of one before. */
+  /** Whether the local data is from the given attempt or an earlier one. */
   boolean isCopyOf(int number, Optional<OsdId> sender) {
     return objects.residence() instanceof Residence.Comes c
         && c.number() <= number
         && c.isOf(sender);
   }
 
-  /** The last one that had the content before. */
+  /** Returns the source of the migration, which is the most recent former owner. */
   static Optional<OsdId> sender(ReplicaRequest.Keep kept) {
     return kept.former().stream().findFirst().map(FormerOsd::osd);
   }
 
-  /** Whether what is here is a part of a copy, and nothing for clients. */
+  /** Whether the local data is an unfinished copy that clients must not access. */
   boolean isComing() {
     return objects.residence() instanceof Residence.Comes
         && rules.keep(Rules.Rule.SEND_CLIENTS_AWAY);
   }
 
-  /** Who had the content that is this OSD's own now. */
+  /** Returns the former owners of the data that this OSD takes over. */
   List<FormerOsd> former(ReplicaRequest.Keep kept) {
     return rules.keep(Rules.Rule.NAME_WHO_HAD_IT) ? kept.former() : List.of();
   }
 
-  // ---- for people
+  // ---- status
 
   /**
-   * Where the content is on its way to, or why it is not any more; EBUSY of a copy that has not
-   * come yet, so that no other part of the file is sent here.
+   * Returns the migration's progress, or why it was aborted. An unfinished target returns EBUSY, so
+   * that no other stripe column of the file is sent to it.
    */
   Result<MoveStatus> status() {
     if (objects.residence() instanceof Residence.Comes) {
@@ -344,7 +352,7 @@ final class Moving implements MoveCore.Surroundings {
         : Result.ok(new MoveStatus(core.target(), core.hasMoved(), core.copiedBytes()));
   }
 
-  // ---- what the core wants to know
+  // ---- queries of the core
 
   @Override
   public Residence residence() {

@@ -6,10 +6,10 @@ import io.troupe.actors.stream.Responder;
 import java.lang.foreign.MemorySegment;
 
 /**
- * An object request with its bytes, on its way from the object stream to the Replica, which asks
- * {@link Responder#begin} before it carries it out.
+ * An object request with its payload, passed from the object stream to the Replica entity. The
+ * entity calls {@link Responder#begin} before it executes the request.
  *
- * @param payload what is to be written; empty for reads
+ * @param payload the data to write; empty for reads
  */
 public record ObjectTask(ObjectRequest request, MemorySegment payload, Responder answer)
     implements ReplicaCommand.Local {}

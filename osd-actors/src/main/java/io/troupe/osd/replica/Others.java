@@ -14,17 +14,17 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a Replica needs of others where content moves. Nothing of it calls the core back before it
- * returns.
+ * The remote calls and the timer that a replica needs for a migration. No method calls back into
+ * the core before it returns.
  */
 interface Others {
   /**
-   * A copy of one object for another OSD.
+   * The transfer of one object to the target.
    *
-   * @param ticket to be given back
-   * @param view by which the other one knows the attempt
+   * @param ticket is passed back with the result
+   * @param view identifies the attempt to the target
    * @param urgent it mirrors a change, so clients may be waiting for it
-   * @param blocks what to send, or why the object cannot be looked up
+   * @param blocks the blocks to send, or why the object cannot be looked up
    */
   record Copy(
       long ticket,
@@ -59,22 +59,25 @@ interface Others {
     }
   }
 
-  /** {@link ReplicaCore#copyRead} when it was read, then {@link ReplicaCore#copied}. */
+  /**
+   * Starts a transfer. {@link ReplicaCore#copyRead} follows the local read, and then {@link
+   * ReplicaCore#copied}.
+   */
   void copy(Copy copy);
 
   /** Charges copied bytes to the OSD's rate limit; {@link ReplicaCore#paced} follows. */
   void pace(long ticket, long bytes);
 
-  /** {@link ReplicaCore#answered} follows. */
+  /** Sends a request; {@link ReplicaCore#answered} follows. */
   void ask(long ticket, Question question);
 
-  /** Has the OSD answer that has the content now. */
+  /** Forwards a request to the OSD that now has the data. */
   void passOn(Residence.Gone where, ReplicaRequest request);
 
-  /** {@link ReplicaCore#moveIsDue} after that time, and not when it was asked for before. */
+  /** Schedules {@link ReplicaCore#moveIsDue}, replacing any earlier timer. */
   void wakeMoveAfter(Duration delay);
 
-  /** Of a Replica that has no way to others: its content does not move. */
+  /** The transport of a replica that cannot migrate. */
   Others NONE =
       new Others() {
         @Override

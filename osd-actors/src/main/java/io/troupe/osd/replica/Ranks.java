@@ -14,38 +14,38 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Which of a file's writes are there, and which are newer, over all incarnations of its replica:
- * clients make writes again that an OSD has lost ({@link ObjectRequest.Rewrite}), and old bytes
- * must never come over newer ones. Each write gets a rank, higher than all before it. With each
- * commit a {@linkplain #note note} goes to the index: who opens the file next has what is known
- * here. What nobody can tell any more is refused.
+ * Tracks which writes of a file are present and in what order, across all incarnations of its
+ * replica. Clients replay writes that an OSD has lost ({@link ObjectRequest.Rewrite}), and a replay
+ * must never overwrite newer data. Each write therefore gets an increasing sequence number, its
+ * <em>rank</em>. Each commit stores {@linkplain #note this state} in the index for the next entity.
+ * A replay that cannot be decided is refused.
  *
  * <pre>
- *   | format 1 (u8) | incarnation (i64) | anything up to this rank may stand anywhere (i64) |
- *   | spans (u8) | each: first rank (i64) | last rank that is committed (i64) |
- *   | ranges (i16) | each: begin (i64) | end (i64) | lowest, highest rank (i64, i64) | how (u8) |
+ * | format 1 (u8) | incarnation (i64) | highest rank whose position is unknown (i64) |
+ * | spans (u8)    | each: first rank (i64) | last committed rank (i64) |
+ * | ranges (i16)  | each: begin (i64) | end (i64) | lowest, highest rank (i64, i64) | kind (u8) |
  * </pre>
  *
- * <p>Where the newest writes lie is remembered for {@link #REMEMBERED_SECONDS} after the file was
- * opened, since clients come as soon as they hear of a loss. For one thread at a time; no I/O.
+ * <p>The positions of the newest writes are kept for {@link #REMEMBERED_SECONDS} after the file is
+ * opened, since clients replay as soon as they learn of a loss. Not thread-safe; does no I/O.
  */
 final class Ranks {
-  /** Of a file that is written in more places, lost writes are not taken any more. */
+  /** A file with more written ranges than this accepts no replays. */
   static final int MAX_RANGES = 1 << 16;
 
-  /** A client with little to write asks for the file every few seconds. */
+  /** Even a mostly idle client checks the file every few seconds. */
   static final long REMEMBERED_SECONDS = 600;
 
-  /** Some hundred bytes go with a commit, at most. */
+  /** Limits the state in a commit to about 1 KiB. */
   private static final int MAX_NOTED = 32;
 
-  /** And some thousand while clients write again what was lost: it may be lost once more. */
+  /** Allows about 17 KiB during a replay, because the replayed writes may be lost again. */
   private static final int MAX_NOTED_AGAIN = 512;
 
-  /** Of a file that is cut further and further behind. */
+  /** Only reached by a file that is truncated to ever larger sizes. */
   private static final int MAX_CUTS = 32;
 
-  /** Nobody loses power more often before a client has come back. */
+  /** No OSD is expected to lose power more often than this before a client replays. */
   private static final int MAX_SPANS = 8;
 
   private static final byte FORMAT = 1;
@@ -53,44 +53,47 @@ final class Ranks {
   private static final int SPAN_BYTES = 16;
   private static final int RANGE_BYTES = 33;
 
-  /** What keeps old bytes from newer ones. Only tests leave one out, to see it missed. */
+  /**
+   * The rules that protect newer data from replays. Only tests disable one, to check that they
+   * detect the fault.
+   */
   enum Rule {
-    /** Where something newer was written an older write is not made again. */
+    /** A replay skips ranges that have newer data. */
     KEEP_NEWER,
-    /** Which of two lost ones is newer tells the order of their first time, not of the last. */
+    /** Lost writes are ordered by their original ranks, not by the order of their replays. */
     FIRST_TIME_COUNTS,
-    /** What was cut off is not written again. */
+    /** Truncated data is not replayed. */
     KEEP_CUTS,
-    /** Who has written to a place that was given away twice is told if it is not his. */
+    /** If a range was assigned to two appends, the second one to arrive is refused. */
     ONE_HAS_A_PLACE
   }
 
-  /** What a write that was acknowledged before is to come to. */
+  /** The decision about the replay of an acknowledged write. */
   sealed interface Verdict {
-    /** Nothing is missing of it. */
+    /** The write is fully present. */
     record There() implements Verdict {}
 
-    /** These parts of it are missing; where others would be something newer stands. */
+    /** The given parts of the write are missing. The rest has been superseded. */
     record Missing(List<Part> parts) implements Verdict {}
 
-    /** What has become of it cannot be told, or somebody has its place who could not know. */
+    /** The write's fate is unknown, or another append has taken its range. */
     record Refused(String why) implements Verdict {}
   }
 
-  /** Within an object. */
+  /** A byte range within an object. */
   record Part(int offset, int lengthBytes) {}
 
-  /** Writes of one incarnation that a commit has covered: all whose rank lies between. */
+  /** The ranks of one incarnation's committed writes, inclusive. */
   private record Span(long first, long last) {
     boolean has(long rank) {
       return rank >= first && rank <= last;
     }
   }
 
-  /** What has written a range; in the notes, its ordinal. */
+  /** The operation that changed a range. It is stored as its ordinal. */
   private enum How {
     WRITE,
-    /** The OSD chose the place, by what it knew of the file. */
+    /** The OSD chose the offset from its knowledge of the file's end. */
     APPEND,
     CUT
   }
@@ -98,9 +101,9 @@ final class Ranks {
   private static final How[] HOW = How.values();
 
   /**
-   * Up to where the newest writes reach.
+   * A range that recent writes cover.
    *
-   * @param low rank of the oldest of them
+   * @param low rank of the oldest of these writes
    * @param high rank of the newest
    */
   private record Range(long end, long low, long high, How how) {
@@ -126,42 +129,43 @@ final class Ranks {
   private final long openedAt;
   private final long incarnation;
 
-  /** No write before this replica was opened has a higher rank, and each one since has. */
+  /** Writes since this replica was opened have a higher rank than this, and earlier ones do not. */
   private final long opened;
 
-  /** Of the first write of this incarnation. */
+  /** The first rank of this incarnation. */
   private final long first;
 
-  /** Of earlier incarnations, the oldest first. */
+  /** The committed ranks of earlier incarnations, oldest first. */
   private final List<Span> spans;
 
-  /** Writes up to this rank may stand anywhere. */
+  /** The positions of writes up to this rank are unknown. */
   private long unknownUpTo;
 
-  /** By {@link ObjectPosition}, disjoint. */
+  /** Disjoint ranges, keyed by their starting {@link ObjectPosition}. */
   private final NavigableMap<Long, Range> ranges = new TreeMap<>();
 
-  /** How many there is room for in the {@link Ranking}. */
+  /** The number of ranges reserved from the budget of the {@link Ranking}. */
   private int remembered;
 
-  /** Where the newest writes lie is not known. */
+  /** Whether the positions of the newest writes were discarded. */
   private boolean isForgotten;
 
   private boolean hasRewritten;
 
   /**
-   * Where the file was cut, and the rank of that: higher ones further behind, as a later cut hides
-   * those behind it. Some may be missing.
+   * The ranks of truncates, by position. Ranks increase with the position, because a truncate
+   * supersedes earlier ones beyond it. May be incomplete.
    */
   private final NavigableMap<Long, Long> cuts = new TreeMap<>();
 
   private long last;
 
   /**
-   * Of a replica that was just opened.
+   * Restores the state of a replica that was just opened.
    *
-   * @param note of the last commit; absent where there was none since ranks are given
-   * @param isLast nothing was committed after it
+   * @param note the state in the last commit; empty if there was no commit since ranks were
+   *     introduced
+   * @param isLast no later commit can have happened
    */
   Ranks(Optional<byte[]> note, long incarnation, boolean isLast, Ranking ranking) {
     this(note, incarnation, isLast, ranking, EnumSet.allOf(Rule.class));
@@ -202,7 +206,7 @@ final class Ranks {
     takeRoom();
   }
 
-  /** Of a commit that begins now, with all that was written until now. */
+  /** Encodes the state for a commit that starts now and covers all writes so far. */
   @SuppressWarnings("EnumOrdinal") // the format is the ordinal
   byte[] note() {
     if (ranking.now() - openedAt > REMEMBERED_SECONDS) {
@@ -240,7 +244,7 @@ final class Ranks {
     return out.array();
   }
 
-  /** Neighbours as one; some more than so many where that does not suffice. */
+  /** Merges adjacent ranges. Stops early if the result exceeds the limit. */
   private Map<Long, Range> joined(int most) {
     NavigableMap<Long, Range> all = new TreeMap<>();
     for (Map.Entry<Long, Range> e : ranges.entrySet()) {
@@ -259,10 +263,10 @@ final class Ranks {
   }
 
   /**
-   * A range was written.
+   * Records a write.
    *
-   * @param appended its place was chosen here, by what was known of the file
-   * @return its rank
+   * @param appended this OSD chose the offset
+   * @return the write's rank
    */
   long written(long object, int offset, int lengthBytes, boolean appended) {
     last = ranking.next();
@@ -271,7 +275,7 @@ final class Ranks {
     return last;
   }
 
-  /** The file was cut there: zeros are newer than what was written behind that before. */
+  /** Records a truncate, which supersedes all earlier writes beyond the new size. */
   void cut(long sizeBytes, int objectSizeBytes) {
     if (!rules.contains(Rule.KEEP_CUTS)) {
       return;
@@ -293,7 +297,7 @@ final class Ranks {
     }
   }
 
-  /** What was written behind that before is of no use to anybody. */
+  /** Returns the lowest position at which the file was truncated after the given rank. */
   private long cutSince(long rank) {
     for (Map.Entry<Long, Long> cut : cuts.entrySet()) {
       if (cut.getValue() > rank) {
@@ -304,8 +308,8 @@ final class Ranks {
   }
 
   /**
-   * All that is there now has come from another OSD. To what clients have written here before it
-   * may be newer: the file was here, and has been elsewhere since.
+   * Resets the state because the data now comes from another OSD. It may be newer than any write
+   * from an earlier time when the file was here.
    */
   void anew() {
     spans.clear();
@@ -315,13 +319,13 @@ final class Ranks {
     unknownUpTo = last;
   }
 
-  /** What is to be done with a write that may be lost. */
+  /** Decides how to handle the replay of a write that may be lost. */
   Verdict look(ObjectRequest.Rewrite w, long object, int offset, int lengthBytes) {
     if (w.applied() >= first || spans.stream().anyMatch(s -> s.has(w.applied()))) {
       return new Verdict.There();
     }
     long begin = ObjectPosition.of(object, offset);
-    // Whoever has a place behind a cut now took it from nobody.
+    // Appends beyond a later truncate do not conflict with this write.
     long end = Math.min(begin + lengthBytes, cutSince(w.order()));
     if (end <= begin) {
       return new Verdict.Missing(List.of());
@@ -361,17 +365,18 @@ final class Ranks {
   }
 
   /**
-   * Whether its own incarnation has committed it: then it was there when the place of a later
-   * append was chosen, and was an earlier attempt at that. Else it had been lost.
+   * Whether the incarnation that wrote the range also committed it. If so, the range existed when a
+   * later append got the same offset, and was an earlier attempt of that append. Otherwise the
+   * range had been lost.
    */
   private boolean wasNeverLost(Range r) {
     return spans.stream().anyMatch(s -> s.has(r.low()) && s.has(r.high()));
   }
 
   /**
-   * Those parts were written.
+   * Records that the given parts were replayed.
    *
-   * @return the rank of the whole; 0 where this start cannot tell it from others
+   * @return the new rank of the whole write, or 0 if the ranks of this start are not unique
    */
   long rewritten(ObjectRequest.Rewrite w, long object, List<Part> parts) {
     hasRewritten = true;
@@ -384,7 +389,7 @@ final class Ranks {
     return ranking.counts() ? last : 0;
   }
 
-  /** Nobody needs this any more. */
+  /** Releases the reserved ranges. */
   void close() {
     forget();
   }
@@ -407,7 +412,7 @@ final class Ranks {
     }
   }
 
-  /** With the one that begins before. */
+  /** Returns the ranges that start in the interval, and the preceding one. */
   private NavigableMap<Long, Range> within(long begin, long end) {
     Long from = ranges.floorKey(begin);
     return ranges.subMap(from == null ? begin : from, true, end, false);
@@ -422,7 +427,7 @@ final class Ranks {
     Map.Entry<Long, Range> before = ranges.floorEntry(begin);
     if (before != null && before.getValue().end() >= begin) {
       Range b = before.getValue();
-      if (isOne(b, r)) { // as one writes from begin to end
+      if (isOne(b, r)) { // sequential writes
         from = before.getKey();
         added = new Range(Math.max(b.end(), r.end()), b.low(), r.high(), r.how());
       } else {
@@ -452,7 +457,8 @@ final class Ranks {
   }
 
   /**
-   * Of writes since the replica was opened nobody asks which one is newer: none of them is lost.
+   * Whether two ranges may merge. Writes since the open cannot have been lost, so their order is
+   * irrelevant.
    */
   private boolean isOne(Range a, Range b) {
     return a.low() > opened && b.low() > opened && a.how() == b.how() && a.how() != How.CUT;

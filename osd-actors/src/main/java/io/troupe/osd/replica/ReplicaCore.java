@@ -26,45 +26,44 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An OSD's share of one file: in which order requests are carried out. {@link Writes} does so for
- * writes, {@link Commits} makes durable what they change, {@link Moving} brings the content to
- * another OSD, and {@link FileObjects} knows where the bytes lie. There is no thread, clock or
- * actor in it: what takes time goes to its {@link Surroundings}, and comes back by a call.
+ * Orders the requests for one file on one OSD. {@link Writes} executes writes, {@link Commits}
+ * makes them durable, {@link Moving} migrates the data, and {@link FileObjects} locates it. The
+ * core has no thread, clock or actor: slow work goes to {@link Surroundings} and completes with a
+ * callback.
  *
- * <p>Requests run in the order in which they came. A write waits for the reads before it, and what
- * comes behind it waits for it: no request sees half of another. There is at most one commit at a
- * time. Reads and writes go on beside a sync; a truncate or a delete waits for it, and everything
- * waits for a truncate or a delete. What those leave to be cleared goes in steps, with the turns of
- * others between; writes wait for a step, reads do not.
+ * <p>Requests run in arrival order. A write waits for earlier reads and blocks later requests, so
+ * no request sees a partial write. At most one commit is in flight. Reads and writes run during a
+ * sync; a truncate or delete waits for the sync and blocks all other requests. Truncated or deleted
+ * objects are purged in steps between other requests; writes wait for a step, but reads do not.
  */
 final class ReplicaCore {
-  /** What the core needs done. Nothing of it calls the core back before it returns. */
+  /** The effects that the core requests. No method calls back into the core before it returns. */
   interface Surroundings {
     /**
-     * Answers with where another OSD has the range, if its reader can be referred to one.
+     * Redirects the reader to another replica of the range, if possible.
      *
-     * @return false where it is to be read here
+     * @return false if the range must be read locally
      */
     default boolean refers(Extract range, Referral reader, Responder answer) {
       return false;
     }
 
-    /** Reads and answers beside all else; then {@link #readDone}. */
+    /** Reads and replies asynchronously; {@link #readDone} follows. */
     void read(Extract range, Responder answer);
 
-    /** {@link #commitDone} when the stage is done. */
+    /** Calls {@link #commitDone} when the commit completes. */
     void follow(CompletionStage<Void> commit);
 
-    /** {@link #due} after that time, and not when it was asked for before. */
+    /** Schedules {@link #due}, replacing any earlier timer. */
     void wakeAfter(Duration delay);
 
-    /** {@link #goOn} when others have had their turn. */
+    /** Calls {@link #goOn} after other pending work has run. */
     void giveWay();
 
-    /** It is to be stopped, and takes nothing any more: {@link #stop}. */
+    /** Reports that the core has failed and accepts no more requests; {@link #stop} must follow. */
     void failed(Throwable why);
 
-    /** It stops without having made everything durable, since there is no room. */
+    /** Reports that the core stops with unsynced data, because there is no space. */
     void gaveUp(int objects);
   }
 
@@ -79,7 +78,7 @@ final class ReplicaCore {
   private Optional<Survey> survey = Optional.empty();
   private final List<ReplicaRequest.Describe> describing = new ArrayList<>();
 
-  /** Of one whose content does not move. */
+  /** Creates a core that cannot migrate. */
   ReplicaCore(FileObjects objects, OsdSettings settings, Surroundings around) {
     this(objects, settings, around, EnumSet.allOf(Ranks.Rule.class));
   }
@@ -119,7 +118,7 @@ final class ReplicaCore {
     return writes.places();
   }
 
-  /** What nobody asks for: to be called once at the start. */
+  /** Resumes background work. Call it once at the start. */
   void begin() {
     moving.core().begin();
     proceed();
@@ -129,9 +128,9 @@ final class ReplicaCore {
     if (commits.haveEnded()) {
       request.refuse(Errno.EBUSY, "the replica is started anew");
     } else if (request instanceof ReplicaRequest.Truncate t && t.epoch() <= 0) {
-      t.answer().accept(Result.ok(Done.DONE)); // asks whether somebody is there, not for the disk
+      t.answer().accept(Result.ok(Done.DONE)); // a liveness probe, which needs no disk access
     } else if (commits.areStopping() && !(request instanceof ReplicaRequest.Sync)) {
-      // Who writes all the time would else keep it from ever being at rest.
+      // Otherwise a continuous writer would keep the replica from stopping.
       request.refuse(Errno.EBUSY, "the replica is stopped");
     } else if (requests.waiting() >= settings.maxWaiting()) {
       request.refuse(Errno.EBUSY, "too many requests wait for this file");
@@ -156,7 +155,7 @@ final class ReplicaCore {
     proceed();
   }
 
-  // ---- what others tell of a move
+  // ---- migration events
 
   void copyRead() {
     moving.copyRead();
@@ -183,14 +182,14 @@ final class ReplicaCore {
     proceed();
   }
 
-  /** Syncs what it holds; it {@linkplain #isAtRest is at rest} when that is done. */
+  /** Starts the final sync. The core {@linkplain #isAtRest is idle} when the sync has ended. */
   void stop() {
     commits.stop();
     moving.stop(Errno.EBUSY, "the replica is stopped");
     proceed();
   }
 
-  /** Whether it may go: nothing is under way, and after {@link #stop} nothing comes. */
+  /** Whether no work is pending. After {@link #stop}, the entity may then terminate. */
   boolean isAtRest() {
     return commits.areAtRest() && requests.waiting() == 0 && requests.reads() == 0;
   }
@@ -200,7 +199,8 @@ final class ReplicaCore {
     commits.goOn();
     if (moving.core().isCopying()) {
       moving.core().advance();
-      requests.run(this::mayRun, this::run); // an aborted move releases the requests that it held
+      // an aborted migration releases the requests that it held
+      requests.run(this::mayRun, this::run);
       commits.goOn();
     }
   }
@@ -231,7 +231,7 @@ final class ReplicaCore {
     };
   }
 
-  /** Whether another OSD has the content. */
+  /** Whether the data has migrated to another OSD. */
   private boolean isGone() {
     return objects.residence() instanceof Residence.Gone;
   }
@@ -251,7 +251,7 @@ final class ReplicaCore {
           when moving.isComing() && !Moving.isCopy(t.task().request().viewVersion()) ->
           refuseComing(t);
       case ReplicaRequest.Transfer t when isGone() && !isRead(t.task()) ->
-          // Its client learns where the content is, and what else is new.
+          // The client then fetches the new location and other changes.
           t.refuse(Errno.EAGAIN, "the content has moved to another OSD");
       case ReplicaRequest.Transfer t when isGone() -> passOnWhenKept(t);
       case ReplicaRequest.Transfer t when isRead(t.task()) -> read(t.task());
@@ -290,7 +290,7 @@ final class ReplicaCore {
       case ReplicaRequest.Describe d when isGone() -> passOn(d);
       case ReplicaRequest.FindExtents f when isGone() -> passOnWhenKept(f);
       case ReplicaRequest.FindExtents f when moving.isComing() -> refuseComing(f);
-      // It may be elsewhere: who was told of a hole would not even ask for what is in it.
+      // The file may have migrated, and a client would not read a range reported as a hole.
       case ReplicaRequest.FindExtents f when objects.isDeleted() -> refuseDeleted(f);
       case ReplicaRequest.Describe d -> {
         describing.add(d);
@@ -313,7 +313,10 @@ final class ReplicaCore {
     others.passOn((Residence.Gone) objects.residence(), request);
   }
 
-  /** Until then the other one takes clients for some who know an old place. */
+  /**
+   * Forwards a request once the target owns the data. Until then the target refuses clients as
+   * stale.
+   */
   private void passOnWhenKept(ReplicaRequest request) {
     if (moving.core().hasMoved()) {
       passOn(request);
@@ -322,12 +325,12 @@ final class ReplicaCore {
     }
   }
 
-  /** It was here before, and whoever comes does not know that it went. */
+  /** Refuses a client that still uses this OSD from an earlier time when the file was here. */
   private static void refuseComing(ReplicaRequest request) {
     request.refuse(Errno.EAGAIN, "the content is at another OSD, and on its way here");
   }
 
-  /** Another OSD is about to copy the file to this one. */
+  /** Prepares this OSD as the target of a migration. */
   private void receive(ReplicaRequest.Receive r) {
     try {
       switch (moving.announced(r)) {
@@ -349,7 +352,7 @@ final class ReplicaCore {
     }
   }
 
-  /** All of it is here. */
+  /** Takes ownership after all data has arrived. */
   private void keep(ReplicaRequest.Keep k) {
     writes.keeps(k);
     commits.cut(k, () -> objects.reside(new Residence.Here(k.number()), moving.former(k)));
@@ -375,7 +378,7 @@ final class ReplicaCore {
     }
   }
 
-  // ---- what is there
+  // ---- queries
 
   private void step(Survey running) {
     Result<ReplicaDescription> found;
@@ -403,12 +406,12 @@ final class ReplicaCore {
     }
   }
 
-  // ---- ends
+  // ---- completion and shutdown
 
   /**
-   * The commit under way has ended.
+   * Handles the end of the commit in flight.
    *
-   * @param failure why it did not succeed
+   * @param failure the cause, or null on success
    */
   void commitDone(@Nullable Throwable failure) {
     commits.done(failure);
@@ -427,16 +430,16 @@ final class ReplicaCore {
     requests.refuse(errno, detail);
   }
 
-  /** It is gone, in order or not: nobody may wait for ever. */
+  /** Fails all pending requests after the entity has stopped, cleanly or not. */
   void left() {
     objects.leave();
     writes.end();
     commits.left();
-    // Whoever asks again finds the next one.
+    // A retry reaches the next entity.
     refuseAll(Errno.EBUSY, "the replica was stopped");
   }
 
-  /** For people who look for what it waits for. */
+  /** Describes the pending work, for debugging. */
   @Override
   public String toString() {
     return "waiting %d, reading %d, %s, %s"

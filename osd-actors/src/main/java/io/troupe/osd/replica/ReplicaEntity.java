@@ -41,8 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Replica entity: a {@link ReplicaCore} on the disk's threads. It writes by itself; reads run
- * outside of it: a small one on the same thread once the entity is idle, others on further threads.
+ * The actor that runs a {@link ReplicaCore} on the disk dispatcher. Writes run inside the actor. A
+ * small read runs on the same thread once the actor is idle, and larger reads run on other threads.
  */
 public final class ReplicaEntity {
   /** The logger of an actor context would walk the stack once for each entity. */
@@ -57,12 +57,12 @@ public final class ReplicaEntity {
   public record Stop() implements ReplicaCommand.Local {}
 
   /**
-   * The same by way of its shard, which keeps what comes meanwhile for the next one. Who is told to
-   * stop by anybody else takes that along unanswered.
+   * Stops the entity through its shard, which buffers new messages for the next entity. A direct
+   * stop would leave them unanswered.
    */
   public record Leave() implements ReplicaCommand.Local {}
 
-  /** Has the entity go on with what an earlier one left, by no more than being there. */
+  /** Starts the entity, which then resumes the unfinished work of its predecessor. */
   public record Wake() implements ReplicaCommand.Local {}
 
   private record ReadDone() implements ReplicaCommand.Local {}
@@ -85,22 +85,25 @@ public final class ReplicaEntity {
   private record MoveDue(TickClock waited) implements ReplicaCommand.Local {}
 
   /**
-   * Which Replica it is, where it can reach others.
+   * The identity of a replica and its migration client.
    *
-   * @param osd that or the set of which it has a file's content
-   * @param servedSince by {@link System#nanoTime}, since when this node serves that, or the file
-   *     after it has lost something
+   * @param osd the OSD or set that the replica belongs to
+   * @param servedSince the {@link System#nanoTime} at which this node began to serve that OSD or
+   *     set, or reopened the file after it lost writes
    */
   public record Place(OsdId osd, FileId file, Elsewhere elsewhere, long servedSince) {
-    /** After a commit that failed clients come as after a start. */
+    /**
+     * Restarts the replay grace period after a failed commit, because clients then replay as after
+     * a restart.
+     */
     Place opened(FileObjects objects, long now) {
       return objects.hasLostWrites() ? new Place(osd, file, elsewhere, now) : this;
     }
   }
 
-  /** Whose the content is to serve. */
+  /** Tells whether this node is entitled to serve the data. */
   public interface Service {
-    /** That of this node's own disk. */
+    /** The state of unreplicated data on this node's own disk. */
     Service ALWAYS =
         new Service() {
           @Override
@@ -117,10 +120,10 @@ public final class ReplicaEntity {
     /** Whether this node may answer now. */
     boolean serves();
 
-    /** Whether what this node has in memory is of no use any more. */
+    /** Whether this node's in-memory state is obsolete. */
     boolean isOver();
 
-    /** Where else a reader is to get a range; absent where it is to be read here. */
+    /** Returns a redirect to another replica, or empty if the range must be read locally. */
     default Optional<Reference> refer(Extract range, Referral reader) {
       return Optional.empty();
     }
@@ -158,7 +161,7 @@ public final class ReplicaEntity {
     this.place = place;
   }
 
-  /** The entity of a file whose content does not move. */
+  /** Creates the entity of a file that cannot migrate. */
   public static Behavior<ReplicaCommand> create(
       Opener open,
       OsdSettings settings,
@@ -169,12 +172,12 @@ public final class ReplicaEntity {
   }
 
   /**
-   * The entity of one file on this OSD.
+   * Creates the entity of one file on this OSD.
    *
    * @param disk threads for reads
    * @param service whether this node may answer
-   * @param end has {@link Stop} told to the entity, and what comes behind it to the next one: what
-   *     it knew is not to be relied on
+   * @param end passivates an entity whose state is unreliable: sends it {@link Stop}, and routes
+   *     later messages to its successor
    */
   public static Behavior<ReplicaCommand> create(
       Opener open,
@@ -213,7 +216,7 @@ public final class ReplicaEntity {
         });
   }
 
-  /** Nothing is known of the file: the next one may find out. */
+  /** Refuses all requests because the file could not be opened. The next entity tries again. */
   private static Behavior<ReplicaCommand> unreadable(StoreFailure why) {
     return Behaviors.receive(ReplicaCommand.class)
         .onAnyMessage(
@@ -314,7 +317,10 @@ public final class ReplicaEntity {
             .thenAccept(deleted -> command.replyTo().tell(Result.ok(deleted)));
   }
 
-  /** Beside all else: it goes by what the index has. */
+  /**
+   * Verifies the file's data. It reads only the index, so it can run concurrently with other
+   * requests.
+   */
   private Result<ReplicaExtents> check(long from) {
     try {
       return Result.ok(objects.check(from));
@@ -323,13 +329,13 @@ public final class ReplicaEntity {
     }
   }
 
-  /** Also called where the entity dies of an exception. */
+  /** Also called if the entity fails with an exception. */
   private Behavior<ReplicaCommand> stopped() {
     core.left();
     return Behaviors.same();
   }
 
-  /** Answers with a failure whatever is to be answered. */
+  /** Fails a command, if it expects a reply. */
   public static void refuse(ReplicaCommand command, Errno why, String detail) {
     if (command instanceof BatchTask b) {
       refuse(b.carrier(), why, detail);
@@ -339,7 +345,7 @@ public final class ReplicaEntity {
       t.answer().failed(why, detail);
       return;
     }
-    Errno errno = why == Errno.EREMCHG ? Errno.EBUSY : why; // as all nodes know it
+    Errno errno = why == Errno.EREMCHG ? Errno.EBUSY : why; // all releases understand EBUSY
     switch (command) {
       case ReplicaCommand.Sync s -> s.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Truncate t -> t.replyTo().tell(Result.failed(errno, detail));
@@ -360,7 +366,7 @@ public final class ReplicaEntity {
     }
   }
 
-  /** Carries out what the core cannot. */
+  /** Executes the core's effects. */
   private record Around(
       ActorContext<ReplicaCommand> context,
       TimerScheduler<ReplicaCommand> timers,
@@ -375,7 +381,7 @@ public final class ReplicaEntity {
         return false;
       }
       if (answer.begin()) {
-        if (service.serves()) { // now: whoever reads there gets what was right at this moment
+        if (service.serves()) { // the redirected read takes effect at this check
           answer.failed(Errno.EREMOTE, elsewhere.get().encode());
         } else {
           answer.failed(Errno.EREMCHG, ELSEWHERE);
@@ -391,7 +397,7 @@ public final class ReplicaEntity {
           () -> {
             try {
               if (!answer.begin()) {
-                return; // nobody waits for it any more: the disk has others to serve
+                return; // the client has given up, so skip the disk access
               }
               MemorySegment scratch = Scratch.ofThisThread().asSlice(0, range.scratchBytes());
               MemorySegment bytes = range.read(scratch);
@@ -399,7 +405,7 @@ public final class ReplicaEntity {
                 Transfer with = range.answer();
                 answer.read(bytes, with.incarnation(), (int) with.end(), with.rank());
               } else {
-                answer.failed(Errno.EREMCHG, ELSEWHERE); // there may be newer ones by now
+                answer.failed(Errno.EREMCHG, ELSEWHERE); // a new master may have newer data
               }
             } catch (StoreFailure e) {
               answer.failed(e.errno(), e.detail());
@@ -432,7 +438,7 @@ public final class ReplicaEntity {
 
     @Override
     public void failed(Throwable why) {
-      if (isOfTheDisk(why)) { // said once for all files, by who noticed it
+      if (isOfTheDisk(why)) { // already logged once for all files
         LOG.debug("replica={} event=commit-failed", name(context), why);
       } else {
         LOG.error("replica={} event=commit-failed", name(context), why);
@@ -455,9 +461,9 @@ public final class ReplicaEntity {
     }
   }
 
-  /** The way to others, and back as messages to the entity. */
+  /** Sends migration requests and delivers their results to the entity as messages. */
   private static final class Ways implements Others {
-    /** An entity that nobody has asked for anything for some minutes is stopped. */
+    /** An entity is passivated after a few minutes without messages. */
     private static final long AWAKE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final ActorRef<ReplicaCommand> self;

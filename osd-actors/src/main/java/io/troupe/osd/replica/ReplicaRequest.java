@@ -16,11 +16,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** What a {@link ReplicaCore} is asked for. Each is answered once, whatever happens. */
+/** A request to a {@link ReplicaCore}. Each gets exactly one reply. */
 sealed interface ReplicaRequest {
   void refuse(Errno errno, String detail);
 
-  /** One that has a result for its answer. */
+  /** A request whose reply is a {@link Result}. */
   sealed interface Asked<T> extends ReplicaRequest {
     Consumer<Result<T>> answer();
 
@@ -30,7 +30,7 @@ sealed interface ReplicaRequest {
     }
   }
 
-  /** Tells all who have asked for the same. */
+  /** Sends the same reply to all given requests. */
   static <T> void answer(List<? extends Asked<T>> asked, Result<T> result) {
     asked.forEach(a -> a.answer().accept(result));
   }

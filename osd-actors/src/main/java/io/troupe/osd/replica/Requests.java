@@ -6,7 +6,7 @@ import java.util.Deque;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Requests to a replica that are not done: those that wait their turn, and reads under way. */
+/** A replica's queued requests, and the count of its reads in flight. */
 final class Requests {
   private final Deque<ReplicaRequest> waiting = new ArrayDeque<>();
   private int reads;
@@ -15,12 +15,12 @@ final class Requests {
     waiting.add(request);
   }
 
-  /** It had its turn before, and has waited for something else since. */
+  /** Requeues a request at the head, after it has waited for something else. */
   void addFirst(ReplicaRequest request) {
     waiting.addFirst(request);
   }
 
-  /** Runs them in their order, up to the first that may not run yet. */
+  /** Runs the requests in order, up to the first that may not run yet. */
   void run(Predicate<ReplicaRequest> mayRun, Consumer<ReplicaRequest> run) {
     while (!waiting.isEmpty() && mayRun.test(waiting.getFirst())) {
       run.accept(waiting.removeFirst());

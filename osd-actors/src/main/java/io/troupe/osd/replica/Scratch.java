@@ -3,9 +3,11 @@ package io.troupe.osd.replica;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** One buffer a disk thread: blocks are read whole into it before a part of them is answered. */
+/**
+ * One buffer per disk thread. Whole blocks are read into it, and the requested part is then sent.
+ */
 public final class Scratch {
-  /** The largest object, and a block more for a range that begins within one. */
+  /** The largest object, plus one block for an unaligned range. */
   private static final long BYTES = (1 << 20) + 4096;
 
   private static final ThreadLocal<MemorySegment> BUFFER =

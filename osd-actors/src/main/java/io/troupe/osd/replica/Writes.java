@@ -14,9 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How a replica carries out a write whose turn it is: a new one, an append, whose place is chosen
- * here, or one that its client makes again, since an OSD may have lost it. Keeps what tells them
- * apart: the {@link Ranks} of the writes and the file's {@link Tail}.
+ * Executes a replica's writes: plain writes, appends, whose offset is chosen here, and replays of
+ * writes that an OSD may have lost. It owns the file's {@link Ranks} and {@link Tail}.
  */
 final class Writes {
   private final FileObjects objects;
@@ -34,13 +33,13 @@ final class Writes {
   }
 
   /**
-   * Carries one out, and answers it.
+   * Executes a write and replies.
    *
-   * @param isFull the index takes no further objects
+   * @param isFull the index accepts no further objects
    */
   void write(ObjectTask task, boolean isFull) {
     if (!task.answer().begin()) {
-      return; // whoever asked was told that it failed, or has asked again
+      return; // the client has seen the request fail, or has retried it
     }
     ObjectRequest r = task.request();
     if (moving.isOldCopy(r.viewVersion())) {
@@ -74,7 +73,8 @@ final class Writes {
         append(task, r.append().get());
       } else {
         long rank = writeNow(task, false);
-        // Copies are whole blocks, and holes are no content, wherever the file ends.
+        // Migration writes are whole blocks and holes are not data, so neither marks the end of the
+        // file.
         if (!Moving.isCopy(r.viewVersion()) && r.kind() != ObjectRequest.Kind.PUNCH) {
           tail().written(r.object(), r.offsetInObject(), r.lengthBytes());
         }
@@ -109,12 +109,14 @@ final class Writes {
     }
   }
 
-  /** Clients keep what they can write again. */
+  /**
+   * Returns the rank, or 0 while replay is disabled. Clients keep only the writes that have a rank.
+   */
   private long told(long rank) {
     return objects.ranking().isTold() ? rank : 0;
   }
 
-  // ---- writes that are made again
+  // ---- write replay
 
   private Ranks.Verdict look(ObjectRequest.Rewrite w, ObjectRequest r) {
     Ranks.Verdict verdict = ranks.look(w, r.object(), r.offsetInObject(), r.lengthBytes());
@@ -125,7 +127,7 @@ final class Writes {
         : verdict;
   }
 
-  /** A write that may have been lost, and that there is nothing to be done for. */
+  /** Replies to a replay that is refused or already applied. */
   private void answerAgain(ObjectTask task, Ranks.Verdict verdict) {
     if (verdict instanceof Ranks.Verdict.Refused(String why)) {
       task.answer().failed(Errno.EEXIST, why);
@@ -135,7 +137,10 @@ final class Writes {
     }
   }
 
-  /** Writes what is missing of it, however often the file was cut since: that is newer. */
+  /**
+   * Writes the missing parts, whatever their truncate epoch: ranges truncated since are already
+   * excluded.
+   */
   private void writeAgain(ObjectTask task, List<Ranks.Part> missing) throws StoreFailure {
     ObjectRequest r = task.request();
     for (Ranks.Part p : missing) {
@@ -149,7 +154,7 @@ final class Writes {
 
   // ---- the end of the file
 
-  /** What was cut off, and what went before it, is forgotten. */
+  /** Returns the append state, which each truncate resets. */
   private Tail tail() {
     if (tail.truncateEpoch() != objects.truncateEpoch()) {
       tail = new Tail(objects.truncateEpoch());
@@ -184,12 +189,12 @@ final class Writes {
     task.answer().appended(place, objects.incarnation(), told(rank[0]));
   }
 
-  /** Of what was written or appended here since the replica began. */
+  /** Returns the append state built from the writes and appends since the entity started. */
   Tail.Places places() {
     return tail().places();
   }
 
-  // ---- what else changes the content
+  // ---- truncates and migrations
 
   /** The file is about to be truncated. */
   void truncates(ReplicaRequest.Truncate t) {
@@ -198,17 +203,17 @@ final class Writes {
     }
   }
 
-  /** Another OSD is about to send its content. */
+  /** Prepares for the data that another OSD is about to send. */
   void receives() {
     ranks.anew();
   }
 
-  /** All that may come is the other OSD's. */
+  /** Resets the append state, because all further data comes from the migration's source. */
   void forgetTail() {
-    tail = new Tail(objects.truncateEpoch()); // it may have been here before
+    tail = new Tail(objects.truncateEpoch()); // the file may have been here before
   }
 
-  /** The content has come, and is this OSD's own. */
+  /** Takes over the source's append state at the end of a migration. */
   void keeps(ReplicaRequest.Keep k) {
     if (k.truncateEpoch() == objects.truncateEpoch()) {
       tail().goOn(k.places());
@@ -216,7 +221,6 @@ final class Writes {
     ranks.anew();
   }
 
-  /** The replica is gone. */
   void end() {
     ranks.close();
   }

@@ -9,8 +9,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Memory for what is on its way to other members. Who finds none waits: so a slow member slows
- * those who write, and fills no memory. Thread-safe.
+ * Buffers for data in flight to other members. Callers block while none is free, so a slow member
+ * slows the writers instead of filling memory. Thread-safe.
  */
 final class Buffers {
   /** As large as an object. */
@@ -20,17 +20,13 @@ final class Buffers {
   private final Semaphore left;
   private final Deque<MemorySegment> free = new ArrayDeque<>();
 
-  /**
-   * Takes memory when it is needed, and keeps it.
-   *
-   * @param most how many there may be
-   */
+  /** Creates a pool that allocates buffers on demand and keeps them. */
   Buffers(int most) {
     this.most = most;
     left = new Semaphore(most);
   }
 
-  /** A copy of some bytes, for several users. */
+  /** A reference-counted copy of some bytes. */
   final class Copy {
     private final MemorySegment buffer;
     private final MemorySegment bytes;
@@ -46,7 +42,7 @@ final class Buffers {
       return bytes;
     }
 
-    /** One of them needs it no more. */
+    /** Releases one reference. */
     void release() {
       if (users.decrementAndGet() == 0) {
         giveBack(buffer);
@@ -55,9 +51,9 @@ final class Buffers {
   }
 
   /**
-   * Copies at most {@link #BYTES}; waits for memory.
+   * Copies at most {@link #BYTES}, blocking until a buffer is free.
    *
-   * @param users who are each to release it; at least one
+   * @param users the number of releases that free the buffer; at least one
    */
   Copy copy(MemorySegment from, int users) {
     left.acquireUninterruptibly();
@@ -72,8 +68,8 @@ final class Buffers {
   }
 
   /**
-   * Memory of {@link #BYTES} for who fills it little by little: absent where others, who would have
-   * to wait, may soon need it. Ends with the last release of what {@link #filled} returns.
+   * Returns a buffer of {@link #BYTES} to fill gradually, or empty if blocking callers may soon
+   * need it. The last release of the result of {@link #filled} frees it.
    */
   Optional<MemorySegment> spare() {
     if (left.availablePermits() <= most / 2 || !left.tryAcquire()) {
@@ -101,7 +97,7 @@ final class Buffers {
     }
   }
 
-  /** Nobody needs it after all. */
+  /** Returns a buffer to the pool. */
   void giveBack(MemorySegment buffer) {
     synchronized (free) {
       free.push(buffer);
@@ -109,7 +105,7 @@ final class Buffers {
     left.release();
   }
 
-  /** The beginning of such memory, for several users. */
+  /** Wraps the filled prefix of a buffer with a reference count. */
   Copy filled(MemorySegment buffer, long length, int users) {
     return new Copy(buffer, buffer.asSlice(0, length), users);
   }

@@ -4,11 +4,11 @@ import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
 /**
- * Small writes to a segment that go to other members as one: since each takes the next free blocks,
- * they lie side by side. For one thread at a time.
+ * Coalesces small writes to a segment into one transfer to the other members. They are adjacent,
+ * because each takes the next free blocks. Not thread-safe.
  */
 final class Bundle {
-  /** Larger ones go by themselves. */
+  /** Larger writes are sent individually. */
   static final int MOST_OF_ONE = 32 << 10;
 
   private static final int FULL = 128 << 10;
@@ -24,7 +24,10 @@ final class Bundle {
     this.buffer = buffer;
   }
 
-  /** Absent where the write is too large, or the memory is needed for what is on its way. */
+  /**
+   * Starts with the given write. Returns empty if it is too large, or if transfers need the
+   * remaining buffers.
+   */
   static Optional<Bundle> begin(Buffers buffers, long offset, MemorySegment first) {
     if (first.byteSize() > MOST_OF_ONE) {
       return Optional.empty();
@@ -44,7 +47,7 @@ final class Bundle {
     length += bytes.byteSize();
   }
 
-  /** Adds a write that lies right behind the last one; else returns false. */
+  /** Adds a small write that directly follows the last one; otherwise returns false. */
   boolean add(long at, MemorySegment bytes) {
     boolean fits = at == offset + length && bytes.byteSize() <= MOST_OF_ONE && !isFull();
     if (fits) {
@@ -65,12 +68,12 @@ final class Bundle {
     return from < offset + length && offset < from + bytes;
   }
 
-  /** All of it, for so many users; there is nothing more to come. */
+  /** Returns the data with the given reference count. No write may be added afterwards. */
   Buffers.Copy copy(int users) {
     return buffers.filled(buffer, length, users);
   }
 
-  /** Nobody needs it. */
+  /** Frees the buffer without sending it. */
   void drop() {
     buffers.giveBack(buffer);
   }

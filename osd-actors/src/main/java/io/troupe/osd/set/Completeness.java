@@ -14,7 +14,7 @@ import java.util.Set;
  * that it has healed up to there. Thread-safe, and without I/O.
  */
 final class Completeness {
-  /** What is known of one member since it last may have lost something. */
+  /** The state of one member since it last may have lost data. */
   private static final class Standing {
     MemberReport report;
     long missedBelow;
@@ -42,7 +42,9 @@ final class Completeness {
       this.below = below;
     }
 
-    /** Every member that was asked answers in the end, possibly long after the quorum. */
+    /**
+     * Records a member's reply. Every member replies eventually, possibly long after the quorum.
+     */
     void answered(NodeId node, boolean hasAll) {
       synchronized (Completeness.this) {
         Standing member = asked.get(node);
@@ -58,7 +60,7 @@ final class Completeness {
       }
     }
 
-    /** From now on the index may refer to its blocks. */
+    /** Records the quorum, after which the index may refer to the synced blocks. */
     void reachedQuorum() {
       synchronized (Completeness.this) {
         counts = true;
@@ -152,7 +154,7 @@ final class Completeness {
   }
 
   /**
-   * Whether a member has all synced blocks, except those that only members may have which are gone.
+   * Whether a member has all synced blocks, except those that only members declared lost may have.
    *
    * @param others all members but the master
    */

@@ -17,14 +17,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The segments of a set, as the master has them: what it writes to its own disk goes to those of
- * the others, too, and is durable when a majority has it. Thread-safe.
+ * The master's view of a set's segments. Each write goes to the local disk and to the other
+ * members, and is durable once a majority has synced it. Thread-safe.
  */
 public final class CopiedDisk implements BlockDisk {
-  /** On their way to others: two of them slow ones, one that is not, and a resend. */
+  /** Enough for the writes in flight to two slow members and one healthy member, plus a resend. */
   private static final int BUFFERS = 3 * Lanes.WRITES + Resend.WINDOW;
 
-  /** Longer than a member rests that did not answer, see {@link StreamCopies}. */
+  /** Outlasts the backoff for an unresponsive member; see {@link StreamCopies}. */
   private static final int PAUSES = 12;
 
   private static final long REST_NANOS = Duration.ofSeconds(2).toNanos();
@@ -48,7 +48,10 @@ public final class CopiedDisk implements BlockDisk {
   private final Consumer<IOException> fails;
   private volatile long waitsFrom = System.nanoTime();
 
-  /** What the store writes down beside its segments; all members know it. */
+  /**
+   * Replicated storage for the small metadata files (notes) that a store keeps next to its
+   * segments.
+   */
   public interface Notes {
     Optional<byte[]> read(String note) throws IOException;
 
@@ -57,13 +60,13 @@ public final class CopiedDisk implements BlockDisk {
   }
 
   /**
-   * Of the node that serves.
+   * Creates the master's disk.
    *
-   * @param member has this node's copy
-   * @param copies where the others have theirs
-   * @param pause between attempts to find a majority
-   * @param serves whether it still does; who waits for a majority gives up when it does not
-   * @param fails is told of each failure of this node's disk: another one is to serve
+   * @param member holds the local replica
+   * @param copies reaches the other replicas
+   * @param pause delay between attempts to reach a quorum
+   * @param serves whether this node is still master; waits for a quorum end when it is not
+   * @param fails receives each failure of the local disk, so that another member can take over
    */
   public CopiedDisk(
       SetMember member,
@@ -87,14 +90,14 @@ public final class CopiedDisk implements BlockDisk {
     return pause;
   }
 
-  /** Whether this node still has a segment: one in which nothing is needed any more is deleted. */
+  /** Whether the segment still exists locally. A segment without live blocks is deleted. */
   boolean hasOwn(int segment) throws IOException {
     return own.has(segment);
   }
 
   /**
-   * Makes what this node has of a segment durable, if it is still there. A failure is final: the
-   * next attempt would succeed, whatever is on the disk.
+   * Syncs the local segment if it still exists. A failure is final, because a retry would succeed
+   * even if the data was lost.
    */
   void forceOwn(int segment) throws IOException {
     try (BlockFile file = own.open(segment)) {
@@ -107,7 +110,7 @@ public final class CopiedDisk implements BlockDisk {
     }
   }
 
-  /** Waits for all who are to stay; where one is slow not each time. */
+  /** Waits for all members that stay in the set. After a timeout it skips the wait for a while. */
   void awaitAll(Vote vote) {
     if (System.nanoTime() - waitsFrom >= 0 && !vote.awaitAll(pause.multipliedBy(PAUSES))) {
       waitsFrom = System.nanoTime() + REST_NANOS;
@@ -131,10 +134,9 @@ public final class CopiedDisk implements BlockDisk {
   }
 
   /**
-   * This node's disk has failed; that its files are closed when another one serves is no failure.
+   * Reports a failure of the local disk, unless the files were just closed by a change of master.
    *
-   * @return what whoever wanted something of it is told: others have the same content, and one of
-   *     them is to serve
+   * @return the exception for the caller, which makes it retry at the next master
    */
   IOException failed(IOException why) {
     if (serves.getAsBoolean()) {
@@ -197,7 +199,7 @@ public final class CopiedDisk implements BlockDisk {
     return monitor.isPresent() && !completeness.isBehind(member.id().node());
   }
 
-  /** Whether a member should have all before a location that the index refers to. */
+  /** Whether a member should hold all referenced blocks below a location. */
   boolean holds(NodeId node, long below) {
     return completeness.has(node, below);
   }
@@ -207,7 +209,7 @@ public final class CopiedDisk implements BlockDisk {
     return holds(member.id().node(), below);
   }
 
-  /** Who can be asked, and should have all before a location that the index refers to. */
+  /** Returns the reachable members that should hold all referenced blocks below a location. */
   public List<NodeId> having(long below) {
     return copies.members().stream()
         .filter(m -> m.isThere() && holds(m.node(), below))
@@ -231,7 +233,7 @@ public final class CopiedDisk implements BlockDisk {
     return true;
   }
 
-  /** Who has a block has the right one: it has only ever been written once. */
+  /** Blocks are written only once, so a member has either the right block or none. */
   @Override
   public boolean overwrites() {
     return false;
@@ -270,7 +272,7 @@ public final class CopiedDisk implements BlockDisk {
     return copied(id, own.openOrCreate(id)); // the reclaimer may just have deleted a dead one
   }
 
-  /** Begins a copy of what others have. */
+  /** Opens the segment, and creates it locally if only other members have it. */
   @Override
   public Optional<BlockFile> find(int id) throws IOException {
     requireServing();

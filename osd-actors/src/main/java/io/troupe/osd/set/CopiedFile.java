@@ -27,37 +27,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A segment of which each member of a set has a copy. A write returns when this node has it; a sync
- * waits for a majority. Large writes go to the others at once, small ones together, with the next
- * sync at the latest. Thread-safe.
+ * A segment file that is replicated to all members of a set. A write returns when this node has it,
+ * and a sync waits for a majority. Large writes are sent at once; small ones are coalesced and sent
+ * with the next sync at the latest. Thread-safe.
  */
 final class CopiedFile implements BlockFile {
   private static final Logger LOG = LoggerFactory.getLogger(CopiedFile.class);
 
   static final int BLOCK = 4096;
 
-  /** Who lacks something is given it at once only where the others cannot be a majority. */
+  /**
+   * The delay before missed blocks are resent. They are resent at once if the other members cannot
+   * form a majority.
+   */
   private static final int PAUSES_BEFORE_COPIES = 10;
 
-  /** A sync without a quorum fails after so many pauses: five seconds. */
+  /** A sync without a quorum fails after this many pauses: five seconds. */
   private static final int PAUSES_BEFORE_BUSY = 100;
 
-  /** The same if a member is full. It lets another member recover from a lost message. */
+  /** The shorter limit if a member is full. It lets another member recover from a lost message. */
   private static final int PAUSES_BEFORE_FULL = 20;
 
-  /** This node among those that have to have written something before it is synced. */
+  /** Stands for this node among the members whose writes a sync waits for. */
   private static final NodeId HERE = new NodeId(new UUID(0, 0));
 
   private final int id;
   private final BlockFile own;
   private final CopiedDisk disk;
 
-  /** It is about to be deleted, or another one serves: that it takes nothing is no failure. */
+  /** Set before a deletion or a change of master. Write errors are then no disk fault. */
   private volatile boolean isClosed;
 
   private Stretch unsynced = new Stretch();
 
-  /** Small writes among those, which were not sent yet. */
+  /** Small unsynced writes that have not been sent yet. */
   private @Nullable Bundle bundle;
 
   CopiedFile(int id, BlockFile own, CopiedDisk disk) {
@@ -97,10 +100,11 @@ final class CopiedFile implements BlockFile {
   }
 
   /**
-   * To be sent, whatever else fails: its stretch counts on an answer of each of these members.
+   * A write for the other members. It must be sent even after a failure, because its {@link
+   * Stretch} expects a result for each member.
    *
-   * @param copy makes one for so many users
-   * @param drop instead of that
+   * @param copy buffers the data with a given reference count
+   * @param drop releases the data if it is sent to no member
    */
   private record Message(
       long offset,
@@ -109,7 +113,7 @@ final class CopiedFile implements BlockFile {
       Stretch stretch,
       List<NodeId> members) {}
 
-  /** Adds what is to be sent before the write itself. */
+  /** Registers a write, and adds the messages to send before the local write. */
   private synchronized Stretch begins(long offset, MemorySegment bytes, List<Message> messages) {
     if (bundle == null || !bundle.add(offset, bytes)) {
       seal(messages);
@@ -130,7 +134,7 @@ final class CopiedFile implements BlockFile {
     return new Message(offset, copy, drop, unsynced, members);
   }
 
-  /** What was written so far waits for no more. */
+  /** Ends the current coalesced write and adds its message. */
   private synchronized void seal(List<Message> messages) {
     Bundle all = bundle;
     if (all != null) {
@@ -144,9 +148,9 @@ final class CopiedFile implements BlockFile {
   }
 
   /**
-   * To each that is not too slow; whatever happens, all of them are done with it sometime.
+   * Sends a write to each member that is not too slow. Every member eventually gets a result.
    *
-   * @param then for each of them when it is
+   * @param then runs for each member once it has its result
    */
   private void send(Message message, Consumer<NodeId> then) {
     Stretch stretch = message.stretch();
@@ -155,7 +159,7 @@ final class CopiedFile implements BlockFile {
       if (disk.lanes().enter(m)) {
         ready.add(m);
       } else {
-        stretch.ended(m, null); // it is given that later
+        stretch.ended(m, null); // the member catches up later
         then.accept(m);
       }
     }
@@ -188,7 +192,7 @@ final class CopiedFile implements BlockFile {
     }
   }
 
-  /** What cannot even be begun has failed. */
+  /** Starts asynchronous work, and turns an exception into a failed stage. */
   static <T> CompletionStage<T> begun(Supplier<CompletionStage<T>> work) {
     try {
       return work.get();
@@ -203,7 +207,7 @@ final class CopiedFile implements BlockFile {
     own.read(offset, into);
   }
 
-  /** Whoever asks them misses something here, which may be among what they have not got yet. */
+  /** Sends the coalesced writes first, because they may contain the block that the caller lacks. */
   @Override
   public List<Copy> copies() {
     List<Message> messages = new ArrayList<>(1);
@@ -231,7 +235,7 @@ final class CopiedFile implements BlockFile {
       await(disk.copies().read(m.node(), id, offset, MemorySegment.ofBuffer(into)));
     } catch (IOException e) {
       if (isOfDisk(e)) {
-        throw e; // its disk has answered
+        throw e; // the member replied with a disk error
       }
       throw new CopyAwayException(m.isGone(), e);
     }
@@ -245,7 +249,7 @@ final class CopiedFile implements BlockFile {
       throw e;
     } catch (IOException e) {
       if (!disk.hasOwn(id)) {
-        return; // nothing in it was needed any more while others were asked
+        return; // the segment was deleted during the fetch
       }
       if (!isClosed) {
         disk.failed(e);
@@ -274,14 +278,14 @@ final class CopiedFile implements BlockFile {
     }
     boolean done = false;
     try {
-      var unused = await(taken.taken(HERE)); // what others lack is copied from here
+      var unused = await(taken.taken(HERE)); // resends read from the local disk
       Vote vote = new Vote(disk.copies().members());
       Completeness.Sync sync = disk.completeness().sync(taken.first(), taken.end(), vote.others());
       vote.others().forEach(m -> ask(m, taken, vote, sync));
       forceOwn(sync);
       awaitMajority(taken, vote);
       sync.reachedQuorum(); // before the voters are read again: none may leave while others lag
-      while (!isMajorityNow(vote)) { // one of them has begun to leave, and takes its copy along
+      while (!isMajorityNow(vote)) { // a voter is leaving, so its replica no longer counts
         awaitMajority(taken, vote);
       }
       disk.syncsWithoutQuorum().set(0);
@@ -293,7 +297,7 @@ final class CopiedFile implements BlockFile {
     }
   }
 
-  /** Among those of whom it is known that they vote. */
+  /** Whether a majority of the current voters has synced. False while the voters are unknown. */
   private boolean isMajorityNow(Vote vote) throws IOException {
     int view = disk.copies().view();
     vote.between(disk.copies().members());
@@ -306,8 +310,8 @@ final class CopiedFile implements BlockFile {
   }
 
   /**
-   * While members come and go those who are to stay are waited for a moment longer: who goes may
-   * take the only other copy along.
+   * Waits for a majority. During a membership change it also waits briefly for all remaining
+   * members, because a leaving one may have the only other copy.
    */
   private void awaitMajority(Stretch taken, Vote vote) throws IOException {
     long begun = System.nanoTime();
@@ -322,7 +326,7 @@ final class CopiedFile implements BlockFile {
       }
       vote.between(disk.copies().members());
       if (vote.mayBeMajority() && System.nanoTime() - copies < 0) {
-        continue; // somebody who has everything may be about to say so
+        continue; // a member with all writes may be about to reply
       }
       for (NodeId m : vote.lacking()) {
         if (!vote.isMajority()) {
@@ -370,7 +374,7 @@ final class CopiedFile implements BlockFile {
     unsynced.addAll(taken);
   }
 
-  /** Where a sync is late it still tells whether the member has everything. */
+  /** Syncs a member. Even a late reply shows whether the member has all writes. */
   private void ask(NodeId member, Stretch taken, Vote vote, Completeness.Sync sync) {
     var unused =
         taken
@@ -423,12 +427,12 @@ final class CopiedFile implements BlockFile {
     }
   }
 
-  /** Whether the member has answered, and its disk is to blame. */
+  /** Whether the member replied with an error of its disk. */
   static boolean isOfDisk(IOException e) {
     return e.getCause() instanceof FsException f && f.errno() == Errno.EIO;
   }
 
-  // ---- what need not be heard of by all
+  // ---- operations without a quorum
 
   @Override
   public void beginWriteOut(long offset, long length) {
@@ -445,7 +449,7 @@ final class CopiedFile implements BlockFile {
     disk.requireServing();
     List<Message> messages = new ArrayList<>(1);
     freed(ranges, messages);
-    // By another way, on which it would overtake them: they would take the room again.
+    // A free takes another route. If it overtook the writes, they would allocate the space again.
     Consumer<NodeId> free = m -> disk.copies().free(m, id, ranges);
     messages.forEach(m -> send(m, free));
     own.punch(ranges);
@@ -468,7 +472,7 @@ final class CopiedFile implements BlockFile {
     return own.sizeBytes();
   }
 
-  /** Nobody needs what no sync has taken. */
+  /** Discards the coalesced writes that no sync has taken. */
   private synchronized void drop() {
     if (bundle != null) {
       bundle.drop();

@@ -9,25 +9,23 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What the other members of a set have of its segments, as this member reaches it. Stages fail
- * where there was no answer: then it may have been done, now or later. Thread-safe; nothing blocks.
+ * Accesses the segments of the other members of a set. A stage fails if no reply arrives; the
+ * operation may then have run, or may still run. Thread-safe and non-blocking.
  */
 public interface Copies {
   /**
    * Another member that stores blocks.
    *
-   * @param counts whether it is one of those of whom a majority has to have everything; who is
-   *     about to leave is not, nor is a {@linkplain FailedReplicas failed replica} of a set with a
-   *     witness
-   * @param isThere whether it can be reached, as far as is known
-   * @param isWanted whether it is to stay
-   * @param isGone whether another one gets its place since it is lost: nobody waits for it
+   * @param counts whether it counts towards a sync's quorum; false for a learner, a leaving member,
+   *     and a {@linkplain FailedReplicas failed replica} of a set with a witness
+   * @param isThere whether it is believed to be reachable
+   * @param isWanted whether it stays in the set
+   * @param isGone whether it is declared lost and being replaced, so that nothing waits for it
    */
   record Member(NodeId node, boolean counts, boolean isThere, boolean isWanted, boolean isGone) {}
 
   /**
-   * Who they are now; the same order as long as they are the same. Who has no vote yet may be
-   * missing for a moment.
+   * Returns the current members in a stable order. A member without a vote may be missing briefly.
    */
   List<Member> members();
 
@@ -36,27 +34,27 @@ public interface Copies {
     return members();
   }
 
-  /** Nobody can tell just now who votes: {@link #members} are guessed. */
+  /** The view while the voters are unknown and {@link #members} is only a guess. */
   int UNKNOWN = -1;
 
-  /** What the members are known by, or {@link #UNKNOWN}. */
+  /** Returns the version of the membership, or {@link #UNKNOWN}. */
   int view();
 
-  /** What the member can take in that has the least room. */
+  /** Returns the free space of the fullest member. */
   long freeBytes();
 
   /**
-   * Writes.
+   * Writes to a member's segment.
    *
-   * @param bytes not to be changed until the stage has completed
-   * @return the incarnation of the copy
+   * @param bytes must not change until the stage has completed
+   * @return the incarnation of the replica
    */
   CompletionStage<Long> write(NodeId member, int segment, long offset, MemorySegment bytes);
 
   /**
-   * Makes all that was written before durable.
+   * Makes all earlier writes durable.
    *
-   * @return the incarnation of the copy: what was written to another one may be lost
+   * @return the incarnation of the replica; writes to another incarnation may be lost
    */
   CompletionStage<Long> sync(NodeId member, int segment);
 
@@ -69,12 +67,12 @@ public interface Copies {
   /** Has a member that heals itself verify and repair a range of a file's objects. */
   CompletionStage<CheckedCopy> check(NodeId member, FileId file, long from, long below);
 
-  /** Reads as many bytes as there is room for; what is not there reads as zeros. */
+  /** Fills the buffer. Missing data reads as zeros. */
   CompletionStage<Void> read(NodeId member, int segment, long offset, MemorySegment into);
 
-  /** Gives ranges back to the disk, sooner or later. */
+  /** Frees ranges asynchronously. */
   void free(NodeId member, int segment, List<ByteRange> ranges);
 
-  /** Deletes a segment, sooner or later. */
+  /** Deletes a segment asynchronously. */
   void delete(NodeId member, int segment);
 }

@@ -6,13 +6,16 @@ import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** What a member's copy of a set is known by: one that was lost and began anew has another. */
+/**
+ * The random id of a member's replica of a set. A replica that is lost and recreated gets a new
+ * one.
+ */
 public final class CopyId {
   private static final String NOTE = "copy";
 
   private CopyId() {}
 
-  /** Draws one where there is none. */
+  /** Returns the id, and generates it if there is none. */
   public static long of(BlockDisk disk) throws IOException {
     OptionalLong known = read(disk);
     return known.isPresent() ? known.getAsLong() : draw(disk);
@@ -25,7 +28,10 @@ public final class CopyId {
         .findFirst();
   }
 
-  /** Many segments of a new copy are begun at once, and all have to know it by the same. */
+  /**
+   * Synchronized because many segments of a new replica are created at once, and all must see the
+   * same id.
+   */
   private static synchronized long draw(BlockDisk disk) throws IOException {
     OptionalLong known = read(disk);
     if (known.isPresent()) {

@@ -6,38 +6,35 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * The identity and the watermark of a member's copy. The watermark is the note {@code mark} beside
- * the segments, so that it goes back with them if they are restored from a backup. The member
- * advances it, and so does a master of an older release.
+ * The identity and the watermark of a member's replica. The watermark is stored in the file "mark"
+ * next to the segments, so that a restore from a backup rolls both back. The member advances it,
+ * and so does a master of an older release.
  *
  * <pre>
- *                0                8
- *   on the disk  | generation i64 | complete to i64 |
- *
- *                0            1          9                 17               25
- *   on the way   | version u8 | copy i64 | incarnation i64 | generation i64 | complete to i64 |
+ * on disk      | generation i64 | complete to i64 |
+ * on the wire  | version u8 | replica id i64 | incarnation i64 | generation i64 | complete to i64 |
  * </pre>
  *
  * @param copy see {@link CopyId}
- * @param incarnation of the process that keeps it
- * @param generation higher with each mark, whoever is master; 0 where there is none
- * @param completeTo it has all blocks in front of that location
- * @param takesMarks earlier versions do not
+ * @param incarnation the incarnation of the member's process
+ * @param generation increases with each update under any master; 0 if there is no watermark
+ * @param completeTo the replica has all blocks below this location
+ * @param takesMarks false for releases without watermarks
  */
 public record CopyState(
     long copy, long incarnation, long generation, long completeTo, boolean takesMarks) {
   private static final String NOTE = "mark";
   private static final byte VERSION = 1;
 
-  /** On the way. */
+  /** The size on the wire. */
   static final int BYTES = 1 + 4 * Long.BYTES;
 
-  /** Of a member of an earlier version. */
+  /** Returns the state of a member whose release has no watermarks. */
   static CopyState unmarked(long copy) {
     return new CopyState(copy, 0, 0, 0, false);
   }
 
-  /** As a disk has it now. */
+  /** Reads the current state from the disk. */
   public static CopyState of(BlockDisk disk, long incarnation) throws IOException {
     long copy = CopyId.of(disk);
     byte[] none = new byte[2 * Long.BYTES];
@@ -47,11 +44,11 @@ public record CopyState(
   }
 
   /**
-   * Gives a disk the mark of another state, durably. One at a time: a master that is none any more
-   * may still ask for it.
+   * Durably stores a new watermark by compare-and-set, because a deposed master may still send
+   * updates.
    *
-   * @param seen what the master knows is about that one
-   * @throws IOException also where the disk is in another state by now
+   * @param seen the state that the update is based on
+   * @throws IOException also if the state has changed since
    */
   public static void advance(LocalCopy disk, CopyState seen, CopyState next) throws IOException {
     synchronized (disk.markLock()) {
@@ -88,7 +85,7 @@ public record CopyState(
         .putLong(completeTo);
   }
 
-  /** Empty for the zeros that an earlier version answers. */
+  /** Returns empty for the zeros that an older release sends. */
   static Optional<CopyState> decode(ByteBuffer in) {
     return in.remaining() >= BYTES && in.get() == VERSION
         ? Optional.of(new CopyState(in.getLong(), in.getLong(), in.getLong(), in.getLong(), true))

@@ -19,19 +19,19 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The records of a set: each member has them in its own store, and what is committed goes through
- * the log that they keep together, whose master this node is.
+ * The master's access to a set's index records. Reads use the local store, and commits go through
+ * the set's replicated log.
  */
 final class GroupRecords implements Records, Proposal.Log {
   /**
-   * Beside it a proposal has room for the names of indices and the like, and one file's changes.
+   * Leaves space in a proposal for overhead such as index names, and for one more file's changes.
    */
   private static final long PROPOSAL_BYTES = GroupSettings.MAX_CONTENT_BYTES / 4;
 
-  /** Before something is proposed again that was refused while the mastership goes on. */
+  /** The delay before a refused proposal is retried in the same epoch. */
   private static final Duration PAUSE = Duration.ofMillis(50);
 
-  /** Of the object store, with what a set writes down beside its segments. */
+  /** The indices of the object store, and the index of the set's notes. */
   private static final List<String> INDICES =
       List.of(
           "osd.object",
@@ -47,7 +47,6 @@ final class GroupRecords implements Records, Proposal.Log {
   private final Group group;
   private final SetTenure tenure;
 
-  /** Of the master. */
   GroupRecords(int set, Store store, Group group, SetTenure tenure) {
     this.set = set;
     this.store = store;
@@ -55,7 +54,7 @@ final class GroupRecords implements Records, Proposal.Log {
     this.tenure = tenure;
   }
 
-  /** Everything in a store that belongs to a set. */
+  /** Returns the key ranges that belong to a set. */
   static GroupRanges ranges(int set) {
     return new GroupRanges(
         INDICES.stream().map(i -> new GroupRanges.Owned(name(set, i), KeyRange.all())).toList());
@@ -95,7 +94,7 @@ final class GroupRecords implements Records, Proposal.Log {
     return PROPOSAL_BYTES;
   }
 
-  /** On the disks of a majority when it is done, whatever the durability. */
+  /** Completes when a majority has synced the batch, whatever durability is requested. */
   @Override
   public CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
     return new Proposal(this, batch, System.nanoTime() + SetTenure.GONE.toNanos())

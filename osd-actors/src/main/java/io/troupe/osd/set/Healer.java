@@ -92,7 +92,7 @@ final class Healer {
   /** Objects that lack blocks, with the unreachable peers that may have them. */
   private final Map<ByteBuffer, Set<NodeId>> unresolved = new LinkedHashMap<>();
 
-  /** Peers that are gone, and may have blocks of more objects than are remembered. */
+  /** Lost peers that may have blocks of more objects than are tracked. */
   private final Set<NodeId> skipped = new HashSet<>();
 
   private @Nullable CopyState state;
@@ -124,7 +124,7 @@ final class Healer {
     return published.progress();
   }
 
-  /** No progress, if the directory has been replaced since the last step. */
+  /** Returns the progress, or none if the directory has been replaced since the last step. */
   MemberReport.Progress progressOf(CopyState current) {
     Published last = published;
     return last.copy() == current.copy() ? last.progress() : MemberReport.Progress.to(0);

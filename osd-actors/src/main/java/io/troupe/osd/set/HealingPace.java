@@ -6,22 +6,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * How fast an OSD fetches the blocks that it lacks, for all of its sets together. That goes in
- * bursts, each of which is synced: a client's sync waits for what the disk has to write before it,
- * so they are small while there are clients, and the disk is theirs in between. Thread-safe; times
- * are those of {@link System#nanoTime}.
+ * Throttles the recovery of all sets of an OSD. Blocks are fetched in bursts, and each burst is
+ * synced. A client's sync waits for everything queued on the disk, so under client load the bursts
+ * are small and have pauses between them. Thread-safe; times come from {@link System#nanoTime}.
  */
 public final class HealingPace {
-  /** Some milliseconds of a disk. */
+  /** A few milliseconds of disk time. */
   static final long BURST_IN_USE = 2L << 20;
 
-  /** Its sync is little beside it. */
+  /** Large enough to make the cost of the sync negligible. */
   static final long BURST_AT_REST = 64L << 20;
 
-  /** A low speed holds within a second, too. */
+  /** Keeps a low rate limit accurate within one second. */
   private static final int BURSTS_A_SECOND = 4;
 
-  /** A burst that took long has waited for somebody who was away, and used no disk. */
+  /** A longer burst has waited for an unreachable member, and did not use the disk. */
   private static final long LONGEST_WORK = TimeUnit.SECONDS.toNanos(1);
 
   private static final long SOURCE_BUSY_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -30,16 +29,16 @@ public final class HealingPace {
   private final int sharePercent;
   private final Use use;
 
-  /** When what was copied so far would have been at that speed. */
+  /** When the data fetched so far would have been transferred at the rate limit. */
   private long freeAt;
 
   private long sourceBusyUntil;
 
   /**
-   * Of an OSD that has copied nothing yet.
+   * Creates a throttle.
    *
-   * @param sharePercent of the time that a set's healing takes while clients use the OSD
-   * @param uses how often they have so far
+   * @param sharePercent share of the time that a set's recovery may take while clients use the OSD
+   * @param uses counts the client operations so far
    */
   public HealingPace(long bytesPerSecond, int sharePercent, LongSupplier uses, long now) {
     this.bytesPerSecond = bytesPerSecond;
@@ -49,7 +48,7 @@ public final class HealingPace {
     this.sourceBusyUntil = now;
   }
 
-  /** One that never rests. */
+  /** Returns a throttle that never pauses. */
   public static HealingPace unbounded() {
     return new HealingPace(Long.MAX_VALUE, 100, () -> 0, System.nanoTime());
   }
@@ -68,15 +67,15 @@ public final class HealingPace {
     return sharePercent < 100 && (isBusy(now) || now - sourceBusyUntil < 0);
   }
 
-  /** How much is to be copied before the next sync and rest. */
+  /** Returns how many bytes to fetch before the next sync and pause. */
   long burstBytes(long now) {
     return Math.min(givesWay(now) ? BURST_IN_USE : BURST_AT_REST, bytesPerSecond / BURSTS_A_SECOND);
   }
 
   /**
-   * How long to do nothing behind a burst.
+   * Returns the pause after a burst.
    *
-   * @param begun when that was
+   * @param begun when the burst started
    */
   synchronized Duration restAfter(long bytes, long begun, long now) {
     freeAt = (freeAt - begun > 0 ? freeAt : begun) + (long) (1e9 * bytes / bytesPerSecond);

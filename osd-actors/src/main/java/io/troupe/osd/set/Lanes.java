@@ -8,8 +8,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How much may be on its way to each member. One that is slow slows writers for a moment; then it
- * is passed over, and given later what it lacks. Thread-safe.
+ * Limits the writes in flight to each member. A slow member delays writers briefly; it is then
+ * skipped, and catches up later. Thread-safe.
  */
 final class Lanes {
   static final int WRITES = 16;
@@ -27,7 +27,7 @@ final class Lanes {
     return lanes.computeIfAbsent(member, m -> new Lane());
   }
 
-  /** Whether a write may be sent to that member; {@link #leave} follows then. */
+  /** Returns whether a write may be sent to the member. If so, {@link #leave} must follow. */
   boolean enter(NodeId member) {
     Lane lane = of(member);
     if (lane.free.tryAcquire()) {

@@ -10,13 +10,16 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Directories of sets that a node has left. They get other names first: it may join them anew. */
+/**
+ * The directories of sets that this node has left. They are renamed before deletion, because the
+ * node may rejoin a set.
+ */
 record LeftCopies(List<Path> directories) {
   private static final Logger LOG = LoggerFactory.getLogger(LeftCopies.class);
   private static final String PREFIX = "left-";
 
   /**
-   * Puts them aside.
+   * Finds and renames the orphaned directories.
    *
    * @param known sets of which the node is still a member
    */
@@ -39,7 +42,7 @@ record LeftCopies(List<Path> directories) {
     return new LeftCopies(left);
   }
 
-  /** May take a while. */
+  /** Deletes the directories, which may be slow. */
   void delete() {
     for (Path copy : directories) {
       try (DirectoryStream<Path> files = Files.newDirectoryStream(copy)) {

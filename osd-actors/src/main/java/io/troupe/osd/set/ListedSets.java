@@ -5,11 +5,12 @@ import io.troupe.sharding.group.Memberships;
 import java.util.List;
 
 /**
- * The sets of the catalog as groups. What was made while this process runs it cannot have
- * forgotten: it may begin that, though its store has lost something before.
+ * Lists the DIR's replica sets as replication groups. A set created while this process runs counts
+ * as new: the node cannot have lost its state, so it may bootstrap the set even if its store lost
+ * data earlier.
  */
 final class ListedSets {
-  /** Sets that are made later have greater numbers; below 0 while no catalog was seen. */
+  /** Later sets have higher numbers. Negative until the first listing. */
   private int newestAtStart = -1;
 
   List<Memberships.Listed> of(List<OsdSet> sets) {

@@ -88,8 +88,8 @@ public final class LocalCopy implements BlockDisk {
   }
 
   /**
-   * Tells a bad sector from an outage of the whole disk, by a synced write. An idle disk shows no
-   * other error, and peers would give up every block that they cannot read from it.
+   * Distinguishes a bad sector from an outage of the whole disk, by a synced write. An idle disk
+   * shows no other error, and peers would give up every block that they cannot read from it.
    *
    * @throws IOException until the disk works again
    */

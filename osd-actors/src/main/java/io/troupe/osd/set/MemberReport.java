@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * What a member tells the others about its copy. It follows the {@link CopyState} in the reply to a
- * read of segment 0, where older releases send zeros and read nothing.
+ * The status that a member reports about its replica. It follows the {@link CopyState} in the reply
+ * to a read of segment 0; older releases send zeros in its place and ignore it.
  *
  * <pre>
  *   | version (u8) = 1 | health (u8) | busy (u8) | complete to (i64) | examined to (i64) |

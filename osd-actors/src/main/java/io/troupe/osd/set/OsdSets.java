@@ -57,29 +57,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sets that this OSD is a member of: its copies of their segments, and the stores of those that
- * it serves. Thread-safe.
+ * Hosts the replica sets that this OSD is a member of: its replicas of their segments, and the
+ * object stores of the sets that it is master of. Thread-safe.
  */
 public final class OsdSets implements Memberships.Content, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OsdSets.class);
 
-  /** An OSD serves some sets, each with a cache of its own. */
+  /** An OSD serves several sets, each with its own cache. */
   private static final int PART_OF_CACHE = 4;
 
   private static final int INLINE_BLOCKS = 4096;
 
-  /** Of a file: what a sync commits is one proposal. */
+  /** A limit per file, because the changes of a sync must fit into one proposal. */
   private static final int MAX_DIRTY_OBJECTS = 64;
 
   private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
 
-  /** Within that time another one has taken over, or will not. */
+  /** A successor that has not taken over within this time is not going to. */
   private static final Duration HANDED_OVER = Duration.ofSeconds(5);
 
   /** For all sets together. */
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(11);
 
-  /** After a failure of its disk this node leaves a set to others for so long. */
+  /** After a disk failure this node declines to be a set's master for this long. */
   private static final Duration RESTS = Duration.ofMinutes(1);
 
   private final Path directory;
@@ -91,7 +91,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
   private final Elsewhere elsewhere;
   private final OsdSettings settings;
 
-  /** May wait for disks and for other members. */
+  /** Runs tasks that may wait for disks or other members. */
   private final Executor blocking;
 
   private final Scrubber scrubber;
@@ -102,10 +102,10 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
 
   private final Map<Integer, ServedSet> served = new ConcurrentHashMap<>();
 
-  /** Those that another member is to take over. */
+  /** The sets that another member is about to take over. */
   private final Map<Integer, HandingOver> handingOver = new ConcurrentHashMap<>();
 
-  /** Whoever opens or closes the store of a set has its lock; others look again later. */
+  /** Held while a set's store is opened or closed. Other tasks retry later. */
   private final Map<Integer, ReentrantLock> locks = new ConcurrentHashMap<>();
 
   private final Map<Integer, Long> failedAt = new ConcurrentHashMap<>();
@@ -114,19 +114,19 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
   private final ListedSets listed = new ListedSets();
 
   /**
-   * A set that is closed here while its next master begins.
+   * A set that is closed here while its next master starts.
    *
-   * @param closed still knows who has everything
-   * @param epoch under which it was served
+   * @param closed still knows which members are complete
+   * @param epoch the epoch in which this node was master
    */
   private record HandingOver(ServedSet closed, Epoch epoch) {}
 
   /**
-   * Of a node with role osd.
+   * Creates the host of an OSD.
    *
-   * @param directory for the segments of all sets
-   * @param scrubber checks this node's copies
-   * @param sharing by whom readers of what it serves are answered
+   * @param directory holds the segments of all sets
+   * @param scrubber scrubs this node's replicas
+   * @param sharing chooses the replica that serves a read
    */
   public OsdSets(
       Path directory,
@@ -157,9 +157,9 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
   }
 
   /**
-   * Deletes copies that nobody knows any more: this node ended while it left their sets. To be
-   * called before it takes part in any, and only where its store has never lost anything: they may
-   * be what that knew.
+   * Deletes replicas that remain because the node stopped while leaving their sets. Call it before
+   * the node joins any set, and only if its store has never lost data: a lost record could make a
+   * valid replica look orphaned.
    */
   public void removeLeft() {
     try {
@@ -171,17 +171,17 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     }
   }
 
-  // ---- what entities do here
+  // ---- entities
 
-  /** Of a segment that another member writes. */
+  /** Whether the id names a set's segment instead of a file. */
   public static boolean isSegment(FileId file) {
     return Segment.is(file);
   }
 
   /**
-   * This node's copy of a segment.
+   * Creates the entity of this node's replica of a segment.
    *
-   * @param reading threads for readers
+   * @param reading threads for redirected reads
    */
   public Behavior<ReplicaCommand> segment(FileId file, Executor reading) {
     Segment s = Segment.of(file);
@@ -192,7 +192,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     }
   }
 
-  /** Before this node takes part in any set. */
+  /** Creates an entity that refuses all requests, for use before the node has joined its sets. */
   public static Behavior<ReplicaCommand> none(Consumer<ActorRef<ReplicaCommand>> end) {
     return Behaviors.setup(
         context -> {
@@ -208,7 +208,10 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
         });
   }
 
-  /** A file of a set; refuses unless this node serves that. */
+  /**
+   * Creates the entity of a file in a set. It refuses requests unless this node is the set's
+   * master.
+   */
   public Behavior<ReplicaCommand> replica(
       int set, FileId file, Executor disk, Consumer<ActorRef<ReplicaCommand>> end) {
     Optional<ServedSet> serving = serving(set);
@@ -328,7 +331,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     group.leaves(to -> handsOver(id, to, () -> group.moveTo(to)));
   }
 
-  /** Before its content can be looked at nobody is known to have any of it. */
+  /** Returns how much of a set a member has, in percent, or 0 until the set's store is open. */
   private int share(int set, NodeId node, MemberId member) {
     HandingOver leaving = handingOver.get(set);
     return leaving == null
@@ -342,7 +345,9 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     blocking.execute(() -> locked(set, () -> follow(set)));
   }
 
-  /** Looks again later where somebody else is at it, which may take a while. */
+  /**
+   * Runs work under the set's lock. If the lock is taken, which may last long, it retries later.
+   */
   private void locked(int set, Runnable work) {
     ReentrantLock lock = locks.computeIfAbsent(set, s -> new ReentrantLock());
     if (lock.tryLock()) {
@@ -357,7 +362,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     }
   }
 
-  /** Serves if the group says so. */
+  /** Starts or resumes serving if this node is the group's master. */
   private void follow(int set) {
     Group group = groups.get(set);
     if (closed || group == null || !group.mastership().isValid(Instant.now())) {
@@ -368,7 +373,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     if (leaving != null && leaving.epoch().equals(epoch)) {
       return;
     }
-    handingOver.remove(set); // it came back, since nobody has taken it
+    handingOver.remove(set); // no other member has taken over
     if (System.nanoTime() - failedAt.getOrDefault(set, Long.MIN_VALUE / 2) < RESTS.toNanos()
         || members.isStalled(set)) {
       group.stepDown();
@@ -386,7 +391,10 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     serve(set, group);
   }
 
-  /** Another member serves: what this one has open, of deleted segments for one, takes room. */
+  /**
+   * Closes the store after another member has taken over. Its open files would keep deleted
+   * segments on the disk.
+   */
   private void over(int set) {
     ServedSet before = served.get(set);
     if (before != null && before.tenure().isOver()) {
@@ -395,7 +403,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     }
   }
 
-  /** This node's disk is to blame: others have the same content. */
+  /** Steps down after a failure of the local disk, since other members have the same data. */
   private void failed(int set, IOException why) {
     LOG.error("set={} event=disk-fault cause=\"{}\"", set, why.getMessage());
     failedAt.put(set, System.nanoTime());
@@ -405,7 +413,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     }
   }
 
-  /** What was acknowledged is synced first: then whoever serves next has all of it. */
+  /** Syncs all acknowledged writes first, so that the next master has them. */
   @Override
   public void handsOver(PartitionId id, NodeId to, Runnable handOver) {
     int set = OsdSet.ofLog(id);
@@ -419,7 +427,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
       return;
     }
     try {
-      before.rest(); // while clients are served: it may take some seconds
+      before.rest(); // may take seconds, so clients are still served
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -430,7 +438,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
       before.close(Optional.of(to));
     } finally {
       handOver.run();
-      // If nobody takes it this node goes on.
+      // Resume serving if no other member takes over.
       CompletableFuture.delayedExecutor(HANDED_OVER.toMillis(), TimeUnit.MILLISECONDS, blocking)
           .execute(
               () ->
@@ -471,7 +479,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
       LOG.info("set={} epoch={} event=serves", set, serving.tenure().epoch().number());
     } catch (IOException | StoreException e) {
       LOG.warn("set={} event=not-served cause=\"{}\"", set, e.getMessage());
-      group.stepDown(); // somebody else may do better
+      group.stepDown(); // another member may succeed
     } catch (RuntimeException | Error e) {
       LOG.error("set={} event=not-served", set, e);
       group.stepDown();
@@ -479,7 +487,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     }
   }
 
-  /** Its copy goes, too: if it is a member again, it begins with nothing. */
+  /** Also deletes the replica, so that a rejoining node starts empty. */
   @Override
   public void left(PartitionId id) {
     int set = OsdSet.ofLog(id);
@@ -497,7 +505,9 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     return members.fault();
   }
 
-  /** Gives up what it serves, in order: nothing that was acknowledged is lost. Once. */
+  /**
+   * Cleanly closes all sets that this node serves, without losing acknowledged writes. Idempotent.
+   */
   public synchronized void handOver() {
     if (closed) {
       return;
@@ -515,7 +525,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     }
   }
 
-  /** Somebody may just be opening it. */
+  /** Waits for the lock, because another thread may be opening the set. */
   private void closeNow(int set) {
     ReentrantLock lock = locks.computeIfAbsent(set, s -> new ReentrantLock());
     lock.lock();
@@ -525,7 +535,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
         before.close();
       }
     } catch (RuntimeException e) {
-      LOG.error("set={} event=close-failed", set, e); // the others are to be closed all the same
+      LOG.error("set={} event=close-failed", set, e); // the other sets must still be closed
     } finally {
       lock.unlock();
     }

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 final class Peers {
   private final Copies copies;
 
-  /** The latest report of each, which only decides whom to ask first, and how fast. */
+  /** The latest report of each peer. It only affects the order of the peers and the throttling. */
   private final Map<NodeId, MemberReport> reports = new ConcurrentHashMap<>();
 
   private final Set<NodeId> asking = ConcurrentHashMap.newKeySet();
@@ -62,7 +62,7 @@ final class Peers {
 
   /**
    * A member that the master knows, and this node's view of the DIR does not. It has just left, or
-   * the view is stale. It counts as gone, which leaves the decision to the master.
+   * the view is stale. It counts as lost, which leaves the decision to the master.
    */
   private record Unlisted(NodeId node) implements Peer {
     @Override

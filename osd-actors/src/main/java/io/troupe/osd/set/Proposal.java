@@ -11,20 +11,20 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A batch on its way into the log of a set. What may have been done or not, as the mastership
- * ended, is done again when it goes on: to put and to delete twice comes to the same, and nobody
- * else has changed anything.
+ * Proposes a batch to a set's log, with retries. If leadership lapses with the outcome unknown, the
+ * batch is proposed again when it resumes. That is safe because puts and deletes are idempotent,
+ * and no other master has written in between.
  */
 final class Proposal {
-  /** The log, as its master reaches it. */
+  /** The master's access to the log. */
   interface Log {
     /** Fails with a {@link ProposalException}. */
     CompletionStage<Long> propose(WriteBatch batch, Epoch epoch);
 
-    /** Under which something can be tried again that was refused under another, or a while ago. */
+    /** Returns the epoch in which to retry: a newer one, or the same one after a pause. */
     CompletionStage<Epoch> after(Epoch used);
 
-    /** Whoever proposes has been replaced, maybe by another store under the same epoch. */
+    /** Whether the proposer has been replaced, possibly by another store in the same epoch. */
     boolean isOver();
   }
 
@@ -32,7 +32,10 @@ final class Proposal {
   private final WriteBatch batch;
   private final long deadline;
 
-  /** An attempt had no outcome: from then on no refusal says that nothing was done. */
+  /**
+   * Set once an attempt's outcome is unknown. A later refusal then does not prove that nothing was
+   * committed.
+   */
   private volatile boolean mayBeDone;
 
   Proposal(Log log, WriteBatch batch, long deadline) {
@@ -42,10 +45,10 @@ final class Proposal {
   }
 
   /**
-   * Proposes it, again and again until the deadline.
+   * Proposes the batch, and retries until the deadline.
    *
-   * @return fails with a {@link StoreException} where it is certainly not done, and with a {@link
-   *     ServedElsewhereException} where nobody knows
+   * @return fails with {@link StoreException} if the batch is certainly not committed, and with
+   *     {@link ServedElsewhereException} if the outcome is unknown
    */
   CompletionStage<Long> under(Epoch epoch) {
     if (log.isOver()) {
@@ -73,7 +76,7 @@ final class Proposal {
             });
   }
 
-  /** What is not done, and can be tried again by whoever asked. */
+  /** Returns the failure if it is a definite refusal that the caller may retry. */
   private static Optional<StoreException> refusal(Throwable cause) {
     if (!(cause instanceof ProposalException p)) {
       return Optional.empty();

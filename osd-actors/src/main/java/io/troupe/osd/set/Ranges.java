@@ -4,17 +4,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A set of numbers, as ranges; those that meet become one. Blocks are handed out one behind the
- * other, so that many of them are few ranges. Not thread-safe.
+ * A set of numbers, stored as merged ranges. Blocks are allocated sequentially, so many blocks need
+ * few ranges. Not thread-safe.
  */
 final class Ranges {
-  /** Takes a range. */
   @FunctionalInterface
   interface Visitor<E extends Exception> {
     void range(long from, long below) throws E;
   }
 
-  /** The first number of each, and the one behind its last. */
+  /** Maps each range's start to its exclusive end. */
   private final TreeMap<Long, Long> all = new TreeMap<>();
 
   void add(long from, long below) {
@@ -71,12 +70,12 @@ final class Ranges {
     return all.isEmpty();
   }
 
-  /** The lowest number; {@link Long#MAX_VALUE} where there is none. */
+  /** Returns the lowest number, or {@link Long#MAX_VALUE} if the set is empty. */
   long first() {
     return all.isEmpty() ? Long.MAX_VALUE : all.firstKey();
   }
 
-  /** The number after the highest; 0 where there is none. */
+  /** Returns the highest number plus one, or 0 if the set is empty. */
   long end() {
     return all.isEmpty() ? 0 : all.lastEntry().getValue();
   }
@@ -86,7 +85,7 @@ final class Ranges {
     return range != null && range.getValue() >= below;
   }
 
-  /** Drops the lowest ranges until at most so many are left. */
+  /** Drops the lowest ranges until at most the given number remain. */
   void limit(int ranges) {
     while (all.size() > ranges) {
       all.pollFirstEntry();

@@ -11,50 +11,53 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * From which copy of a set's content a reader gets it: from one on his own host, and where several
- * clients read at a time from all in turn. One that reads alone is not sent around: that would cost
- * him a message for each read, and his disk the sequence of them. How much the others have to do,
- * they know: who is asked and reads twice as much as the one that serves the set refuses, and is
- * left alone for a while. Of all sets of an OSD; times are those of {@link System#nanoTime}, and
- * come in. Thread-safe.
+ * Chooses the replica that serves a read: one on the reader's host, or all in turn while several
+ * clients are reading. A lone reader stays with the master, because redirects would add a message
+ * per read and break sequential disk access. A member with twice the master's read load refuses,
+ * and gets no redirects for a while.
+ *
+ * <p>One instance serves all sets of an OSD. Callers pass times from {@link System#nanoTime}.
+ * Thread-safe.
  */
 public final class ReadSharing {
-  /** Longer than a client takes between two reads of a file from one end to the other. */
+  /** Longer than the gap between two reads of a sequential reader. */
   static final long WINDOW_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** Who did not answer costs a reader more than half a second: not each time. */
+  /**
+   * An unresponsive member costs a reader more than half a second, so it is avoided for this long.
+   */
   static final long REST_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** More than there are OSDs that have anything in common with this one. */
+  /** More than the number of OSDs that share a set with this one. */
   private static final int MOST_RESTING = 1000;
 
-  /** Any OSD reads 50 MiB/s besides. */
+  /** Any OSD can serve an extra 50 MiB/s. */
   private static final int LITTLE = 8 << 20;
 
-  /** Nobody reads more. */
+  /** A load that no member exceeds. */
   private static final long ANY = Long.MAX_VALUE;
 
   /**
-   * Who is to be read from.
+   * The member to read from.
    *
-   * @param load if he reads more he is to refuse
+   * @param load the load that the member compares with its own, to decide whether to refuse
    */
   public record Choice(NodeId member, long load) {}
 
   private final boolean isOn;
 
-  /** Bytes that were asked of this OSD; half of it is forgotten in each window. */
+  /** The bytes requested from this OSD, decaying by half in each window. */
   private double load;
 
   private long loadAt;
 
-  /** The last client that asked for a set's content, and when. */
+  /** The client and the time of the last read from a set. */
   private int client;
 
   private long askedAt;
   private boolean wasAsked;
 
-  /** When two asked one behind the other. */
+  /** When two different clients last read in succession. */
   private long sharedAt;
 
   private boolean wasShared;
@@ -63,15 +66,15 @@ public final class ReadSharing {
   private final LongAdder forOthers = new LongAdder();
 
   /**
-   * Of one OSD.
+   * Creates the balancer of an OSD.
    *
-   * @param isOn false: readers are never sent to others
+   * @param isOn false disables redirects
    */
   public ReadSharing(boolean isOn) {
     this.isOn = isOn;
   }
 
-  /** Somebody asks this OSD for so many bytes, of whatever content; small reads need not count. */
+  /** Adds a read of any data to this OSD's load. Small reads may be omitted. */
   public synchronized void asked(int bytes, long now) {
     load = load(now) + bytes;
     loadAt = now;
@@ -82,12 +85,11 @@ public final class ReadSharing {
   }
 
   /**
-   * By whom a read is to be answered that this OSD could answer itself.
+   * Chooses the replica for a read that this OSD could serve itself.
    *
-   * @param whole who has all of it and can be asked, but for this OSD; only asked for where needed,
-   *     and without a lock: it may wait for others, and the thread that takes in all requests of
-   *     the OSD calls {@link #asked}
-   * @return absent for this OSD
+   * @param whole the other reachable members that have the whole range. It is called lazily and
+   *     without the lock, because it may block and the OSD's receiver thread calls {@link #asked}
+   * @return empty to read locally
    */
   Optional<Choice> choose(Referral reader, int bytes, Supplier<List<NodeId>> whole, long now) {
     boolean isShared = isShared(reader.client(), now);
@@ -134,7 +136,7 @@ public final class ReadSharing {
     return until != null && now - until < 0;
   }
 
-  /** A reader did not get it there. */
+  /** Records that a redirected read from a member has failed. */
   synchronized void missed(long member, long now) {
     restsUntil.values().removeIf(until -> now - until >= 0);
     if (restsUntil.size() < MOST_RESTING) {
@@ -143,18 +145,19 @@ public final class ReadSharing {
   }
 
   /**
-   * Whether to read for who was sent here by one with so much to do. Where all have about as much
-   * nobody refuses: else each would be left alone most of the time.
+   * Whether to accept a read redirected by a master with the given load. A similar load is
+   * accepted, or all members would be backed off most of the time.
    */
   synchronized boolean takes(long loadThere, int bytes, long now) {
-    boolean takes = load(now) - bytes - LITTLE <= 2.0 * loadThere; // this one was counted
+    // the load already includes this read
+    boolean takes = load(now) - bytes - LITTLE <= 2.0 * loadThere;
     if (takes) {
       forOthers.increment();
     }
     return takes;
   }
 
-  /** How many reads this OSD has answered for those that serve the content. */
+  /** Returns the number of redirected reads that this OSD has accepted. */
   public long forOthers() {
     return forOthers.sum();
   }

@@ -25,7 +25,7 @@ final class RecentObjects {
     this.capacity = capacity;
   }
 
-  /** For an index whose changes nobody observes. */
+  /** Returns an instance for an index whose changes are not observed. */
   static RecentObjects none() {
     RecentObjects none = new RecentObjects(0);
     none.forgetBelow(Long.MAX_VALUE);

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Frees the blocks of one copy that its index does not refer to: those that were deleted while the
- * member was away, and those that a master never committed. It touches only locations below a
- * {@link Checkpoint} that was read before the scan began, because no later commit can refer to
+ * member was unreachable, and those that a master never committed. It touches only locations below
+ * a {@link Checkpoint} that was read before the scan began, because no later commit can refer to
  * them. It has no thread or clock, and is not thread-safe.
  */
 final class Reclaimer {

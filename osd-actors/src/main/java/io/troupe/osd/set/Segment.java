@@ -5,10 +5,10 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.Reference;
 
 /**
- * A segment of a set, as a file of its own: so the members write and read each other's copies the
- * way in which clients write and read files.
+ * Identifies a set's segment, and maps it to a file id so that members can access each other's
+ * replicas with the client protocol.
  *
- * @param set its number
+ * @param set the set's number
  */
 record Segment(int set, int id) {
   static boolean is(FileId file) {

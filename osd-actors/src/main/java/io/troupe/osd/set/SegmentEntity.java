@@ -34,23 +34,21 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The copy that a member of a set has of one segment, written by the master. It knows nothing of
- * what the blocks are.
+ * A member's replica of one segment, written by the set's master. It treats the blocks as opaque.
  */
 final class SegmentEntity {
-  /** Bytes of an object, as which a part of the segment is asked for. */
+  /** The size of the objects by which requests address a segment. */
   static final int PART = Reference.PART;
 
   /**
-   * There is no such segment: who is asked for it tells about the copy as a whole. It reads as the
-   * {@link MemberReport}. A master of an older release writes two {@link CopyState}s to it to
-   * advance the watermark.
+   * A pseudo-segment for requests about the whole replica. It reads as the {@link MemberReport}. A
+   * master of an older release writes two {@link CopyState}s to it to advance the watermark.
    */
   static final int NONE = 0;
 
   private static final int SEGMENTS_AT_ONCE = 4096;
 
-  /** What waits in memory holds up each sync of the same disk when it is written at last. */
+  /** Limits dirty pages, whose eventual write-out delays every sync on the same disk. */
   private static final long WRITE_OUT_BYTES = 4 << 20;
 
   /** Smaller writes would wait for the disk longer than it takes to copy them. */
@@ -58,15 +56,15 @@ final class SegmentEntity {
 
   private record Forced(Optional<String> failure) implements ReplicaCommand.Local {}
 
-  /** What this node has to do with the set. */
+  /** The entity's access to this node's member of the set. */
   interface Membership {
     /** See {@link SetMember#report}. */
     MemberReport report() throws IOException;
 
-    /** Somebody writes, or a client reads: others leave the disk to them. */
+    /** Records a write or a client read, so that background work yields the disk. */
     void used();
 
-    /** Whether to read for a client whom one with so much to do has sent. */
+    /** Whether to accept a read redirected by a master with the given load. */
     boolean takes(long load, int bytes);
 
     /** Verifies and repairs objects; blocks. */
@@ -78,28 +76,28 @@ final class SegmentEntity {
   private final int id;
   private final long copy;
 
-  /** Absent until somebody writes: a client may come for what was deleted. */
+  /** Null until the first write, so that a late reader does not recreate a deleted segment. */
   private @Nullable BlockFile file;
 
   private final Executor syncing;
   private final Executor reading;
   private final Membership membership;
 
-  /** Whoever writes looks after what clients may; to fill a copy needs room, too. */
+  /** Protects the reserve. The master limits client writes, but backfill needs space too. */
   private final Space space;
 
-  /** Who writes under one and syncs under another has to write again. */
+  /** If it changes between a write and its sync, the master must repeat the write. */
   private long incarnation;
 
-  /** Who is to be answered when the sync under way has ended, and who by the next one. */
+  /** The requests that wait for the running sync, and those that wait for the next one. */
   private List<ActorRef<Result<Synced>>> syncs = List.of();
 
   private List<ActorRef<Result<Synced>>> next = new ArrayList<>();
 
-  /** It goes when the sync under way has ended: the next one has to know how it did. */
+  /** The entity stops only after the running sync, because its successor must know the outcome. */
   private boolean stopping;
 
-  /** Written since the last write-out began. */
+  /** Bytes written since the last write-out began. */
   private long waitingBytes;
 
   private SegmentEntity(
@@ -125,11 +123,11 @@ final class SegmentEntity {
   }
 
   /**
-   * The entity of a segment, which begins when it is first written to. Runs on a thread that may
-   * wait for the disk.
+   * Creates the entity of a segment, whose file is created by the first write. It runs on a thread
+   * that may wait for the disk.
    *
-   * @param syncing threads that may wait for it longer
-   * @param reading threads for clients that were sent here
+   * @param syncing threads for longer disk waits
+   * @param reading threads for redirected reads
    * @param reserveBytes see {@link Space}
    */
   static Behavior<ReplicaCommand> create(
@@ -157,7 +155,7 @@ final class SegmentEntity {
         });
   }
 
-  /** What it has is not known: only an answer of its disk would tell. */
+  /** Refuses with EBUSY, because the segment's data is unknown rather than lost. */
   private static Behavior<ReplicaCommand> notOpened(
       ActorContext<ReplicaCommand> context, int id, ReplicaCommand command, IOException why) {
     context.getLog().warn("segment={} event=not-opened cause=\"{}\"", id, why.getMessage());
@@ -235,7 +233,10 @@ final class SegmentEntity {
     return creates || disk.has(id) ? Optional.of(disk.openOrCreate(id)) : Optional.empty();
   }
 
-  /** A mark takes of the reserve: a member that is full is to go on counting as complete. */
+  /**
+   * Serves a report or a watermark update. The update may use the reserve, so that a full member
+   * stays complete.
+   */
   private void aboutCopy(ObjectTask task) {
     if (!task.answer().begin()) {
       return;
@@ -263,7 +264,7 @@ final class SegmentEntity {
     }
   }
 
-  /** Which segments there are, as objects of one block each; for a master of an older release. */
+  /** Lists the segments as objects of one block each, for a master of an older release. */
   private Result<ReplicaExtents> segments(long from) {
     try {
       List<ReplicaExtents.Extent> found =
@@ -286,14 +287,14 @@ final class SegmentEntity {
     ReplicaEntity.refuse(command, Errno.EINVAL, "this is a segment, no file");
   }
 
-  /** There is one after the first write or sync. */
+  /** Returns the file, which exists after the first write or sync. */
   private BlockFile file() {
     return Objects.requireNonNull(file);
   }
 
   /**
-   * Whoever reads knows the checksums, and asks the master again where they do not hold. So what
-   * the system has in memory will do, and the entity need not be waited for.
+   * Serves a redirected read. The client verifies the checksums and falls back to the master, so
+   * the read may use the page cache and run outside the entity.
    */
   private void readForClient(ObjectTask task, Referral reader) {
     ObjectRequest r = task.request();
@@ -351,7 +352,7 @@ final class SegmentEntity {
     }
   }
 
-  /** What comes in such amounts is not to push out of memory what clients read. */
+  /** Writes data without letting bulk replication evict the pages that clients read. */
   private void write(long offset, MemorySegment bytes) throws IOException {
     if (bytes.byteSize() >= WRITTEN_THROUGH_BYTES) {
       file().writeThrough(offset, bytes.asByteBuffer());
@@ -360,15 +361,15 @@ final class SegmentEntity {
     file().write(offset, bytes.asByteBuffer());
     waitingBytes += bytes.byteSize();
     if (waitingBytes >= WRITE_OUT_BYTES) {
-      // Of the whole segment: a copy is filled in the order of files, not in that of its blocks.
+      // Covers the whole segment, because backfill writes in file order, not in block order.
       waitingBytes = 0;
       file().letGo(0, file().sizeBytes());
     }
   }
 
   /**
-   * One at a time, while writes go on: the kernel tells of a failure once, and whoever syncs beside
-   * the one who is told must not take it for success.
+   * Runs one sync at a time while writes continue. The kernel reports a failure only once, so a
+   * concurrent sync could falsely succeed.
    */
   private void sync() {
     if (!syncs.isEmpty() || next.isEmpty()) {
@@ -423,7 +424,7 @@ final class SegmentEntity {
     }
   }
 
-  /** Also called where the copy is no more: nobody may wait for ever. */
+  /** Fails the pending syncs and closes the file. Also called if the replica was retired. */
   private Behavior<ReplicaCommand> close() {
     next.addAll(syncs);
     next.forEach(s -> s.tell(Result.failed(Errno.EBUSY, "this copy of the segment was closed")));

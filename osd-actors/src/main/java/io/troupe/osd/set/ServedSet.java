@@ -37,7 +37,9 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A set that this OSD serves: its store, and who looks after the copies. */
+/**
+ * A replica set that this OSD serves as master: its object store and the monitor of its replicas.
+ */
 final class ServedSet {
   private static final Logger LOG = LoggerFactory.getLogger(ServedSet.class);
   private static final Duration PAUSE = Duration.ofMillis(50);
@@ -46,22 +48,22 @@ final class ServedSet {
   /** If this node is elected again after it stepped down, it serves at least this long. */
   private static final Duration STEP_DOWN_INTERVAL = Duration.ofSeconds(10);
 
-  /** Who is left to be cleared is woken so often. */
+  /** How often the entities of files with a pending purge or migration are woken. */
   private static final Duration WAKE_INTERVAL = Duration.ofSeconds(10);
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
 
   private static final Duration EPOCH_LIMIT = Duration.ofSeconds(2);
 
-  /** That reads 16 MiB of each copy. */
+  /** Each verification reads 16 MiB of every replica. */
   private static final Duration LOOK_INTERVAL = Duration.ofSeconds(10);
 
   private static final Duration COUNT_INTERVAL = Duration.ofMinutes(1);
 
-  /** Clients wait. */
+  /** Short, because clients are blocked meanwhile. */
   private static final Duration HAND_OVER_LIMIT = Duration.ofSeconds(3);
 
-  /** Who has begun to serve last, as a note that all members know. */
+  /** The replicated note that identifies the most recent master. */
   private static final String SERVER = "server";
 
   private final int set;
@@ -74,14 +76,14 @@ final class ServedSet {
   private final SetMonitor monitor;
   private final Group group;
 
-  /** Tells the entity of a file. */
+  /** Sends a message to the entity of a file. */
   private final BiConsumer<FileId, ReplicaCommand.Local> entities;
 
   private final long servedSince = System.nanoTime();
   private final CountDownLatch closing = new CountDownLatch(1);
   private final AtomicLong lookedAt = new AtomicLong(servedSince - LOOK_INTERVAL.toNanos());
 
-  /** When its files were counted last. Of who reports to the directory. */
+  /** When the files were last counted. Used only by the thread that reports to the DIR. */
   private long countedAt = servedSince - COUNT_INTERVAL.toNanos();
 
   private long steppedDownAt = servedSince - STEP_DOWN_INTERVAL.toNanos();
@@ -89,20 +91,20 @@ final class ServedSet {
   private final Thread keeper;
   private long wokenAt = System.nanoTime();
 
-  /** Since when this node may not answer; 0: it may. Of the keeper. */
+  /** When the leadership lapsed, or 0 while it is valid. Used only by the monitor thread. */
   private long lapsedAt;
 
-  /** Told when another member serves, unless it is closed before. */
+  /** Runs when another member takes over, unless this set was closed before. */
   private final Runnable over;
 
   /**
-   * Opens the store; may wait for the others.
+   * Opens the store, which may wait for other members.
    *
-   * @param entities tells the entity of a file
-   * @param fails is told of failures of this node's disk
-   * @param over is told when another one serves: it is to be closed then
-   * @param scrubber checks what it has
-   * @throws IOException if that cannot be, or another one serves by now
+   * @param entities sends a message to the entity of a file
+   * @param fails receives failures of the local disk
+   * @param over runs when another member has taken over; the set must then be closed
+   * @param scrubber watches the store
+   * @throws IOException if the store cannot be opened, or another member has become master
    */
   ServedSet(
       int set,
@@ -139,7 +141,7 @@ final class ServedSet {
     this.keeper = Thread.ofPlatform().name("osd-set-" + set).daemon().start(this::keep);
   }
 
-  /** By {@link System#nanoTime}. */
+  /** Returns the {@link System#nanoTime} at which this node began to serve. */
   long servedSince() {
     return servedSince;
   }
@@ -150,7 +152,7 @@ final class ServedSet {
     } else if (lapsedAt == 0) {
       lapsedAt = System.nanoTime();
     } else if (System.nanoTime() - lapsedAt > SetTenure.GONE.toNanos()) {
-      tenure.end(); // who waits for it is to ask the one that serves now
+      tenure.end(); // waiting requests must retry at the new master
     }
     return closing.getCount() > 0 && !tenure.isOver();
   }
@@ -170,9 +172,9 @@ final class ServedSet {
   }
 
   /**
-   * This node is master again.
+   * Resumes serving in a new epoch.
    *
-   * @return false where another one was in between
+   * @return false if another member has served in between
    */
   boolean resume(Epoch epoch) {
     try {
@@ -207,8 +209,8 @@ final class ServedSet {
   }
 
   /**
-   * A reader found other bytes at a member. They may have been freed meanwhile, or be damaged: all
-   * copies are compared, now and then.
+   * Verifies all replicas, at a limited rate, after a reader saw a checksum error. The blocks may
+   * be damaged, or just freed.
    */
   void look(Extract range, Executor blocking) {
     long now = System.nanoTime();
@@ -226,19 +228,19 @@ final class ServedSet {
         });
   }
 
-  /** How much of the blocks a member has, in percent; with all others may go. */
+  /** Returns the percentage of the blocks that a member has. At 100, other members may leave. */
   int share(NodeId node, MemberId member) {
     return monitor.share(node, member);
   }
 
-  /** What each copy takes, at least 1; 0 while that is not known yet. */
+  /** Returns the size of one replica, at least 1, or 0 while it is unknown. */
   long bytes() {
     return store.isCounted() ? Math.max(1, store.allocations().bytes()) : 0;
   }
 
   /**
-   * See {@link Group.Files}. Counts anew after a minute, and after a millisecond for each file
-   * where that is longer: the disks have to heal meanwhile.
+   * See {@link Group.Files}. Recounts after a minute, or after a millisecond per file if that is
+   * longer, to leave the disks to recovery.
    */
   Optional<Long> files(boolean wanted) {
     long now = System.nanoTime();
@@ -280,7 +282,7 @@ final class ServedSet {
     }
   }
 
-  /** Returns how long to wait for the next one. */
+  /** Runs one monitor step and returns the pause before the next. */
   private Duration step() {
     try {
       monitor.step();
@@ -310,7 +312,10 @@ final class ServedSet {
     }
   }
 
-  /** While its members change it is master again in a moment, and can be closed in order. */
+  /**
+   * Waits briefly for leadership to resume after a membership change, so that the store can close
+   * cleanly.
+   */
   private void awaitEpoch() throws InterruptedException {
     long end = System.nanoTime() + EPOCH_LIMIT.toNanos();
     while (!tenure.serves() && !tenure.isOver() && System.nanoTime() - end < 0) {
@@ -321,24 +326,24 @@ final class ServedSet {
     }
   }
 
-  /** Nobody looks after the copies any more; it still serves. A step may take some seconds. */
+  /** Stops the monitor while the set keeps serving. Its current step may take a few seconds. */
   void rest() throws InterruptedException {
     closing.countDown();
     keeper.join(CLOSE_LIMIT);
   }
 
   /**
-   * Nobody reaches it any more. Where it still serves all that was acknowledged becomes durable,
-   * and whoever serves next goes on as if there had been no change.
+   * Closes the set after requests have stopped reaching it. If this node is still master, all
+   * acknowledged writes become durable and the next master keeps the incarnation.
    */
   void close() {
     close(Optional.empty());
   }
 
   /**
-   * The same.
+   * Closes the set as {@link #close()} does, and waits for the successor to catch up.
    *
-   * @param next who is to serve: only who has everything can, with what was written last
+   * @param next the next master, which needs all blocks including the latest
    */
   void close(Optional<NodeId> next) {
     scrubber.remove(store);

@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What every member of a set does for its own copy, whichever member is master: it heals the copy,
- * frees unreferenced blocks, and reports how far the copy is complete. One thread calls {@link
- * #heal} and {@link #reclaim}; the rest is thread-safe.
+ * Maintains this node's replica of a set, whichever member is master: it heals the replica, frees
+ * unreferenced blocks, and reports its progress. One thread calls {@link #heal} and {@link
+ * #reclaim}; the rest is thread-safe.
  */
 public final class SetMember {
   private static final Logger LOG = LoggerFactory.getLogger(SetMember.class);
@@ -156,7 +156,7 @@ public final class SetMember {
     return new MemberReport(state, true, healer.progressOf(state), health(), pace.isBusy(now()));
   }
 
-  /** The same for the master's own monitor, which must not wait for the disk. */
+  /** Returns a report without disk access, for the master's own monitor. */
   MemberReport reportFromMemory() {
     CopyState state = new CopyState(0, local.incarnation(), 0, 0, true);
     return new MemberReport(state, true, healer.progress(), health(), false);
@@ -167,9 +167,9 @@ public final class SetMember {
   }
 
   /**
-   * Notes damage that reads of these records meet.
+   * Wraps the records so that damage found by reads is reported.
    *
-   * @param mayFailOver whether readers are to retry, because another member can serve them
+   * @param mayFailOver whether readers should retry, because another member can serve them
    */
   Records watched(Records unwatched, BooleanSupplier mayFailOver) {
     return new WatchedRecords(
@@ -204,7 +204,7 @@ public final class SetMember {
     tenure.set(now);
   }
 
-  /** Releases the closed store, unless a new tenure has begun. */
+  /** Releases the closed store, unless a new leadership has begun. */
   void served(Tenure ended) {
     tenure.compareAndSet(ended, null);
   }

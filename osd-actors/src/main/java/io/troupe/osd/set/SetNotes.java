@@ -12,7 +12,10 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
-/** What an object store writes down beside its segments, as records that all of a set have. */
+/**
+ * Stores an object store's small metadata files (notes) as records that all members of a set
+ * replicate.
+ */
 final class SetNotes implements CopiedDisk.Notes {
   static final String INDEX = "osd.note";
 

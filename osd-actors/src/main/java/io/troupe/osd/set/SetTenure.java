@@ -12,12 +12,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * For how long this node serves a set. Its mastership may end and begin again, with each change of
- * the members for one: as long as no other member has begun to serve in between, what is in memory
- * here is as good as before. Thread-safe.
+ * The period in which this node serves a set. Its mastership may lapse and resume, for example at
+ * each membership change. The in-memory state stays valid if no other member has served in between.
+ * Thread-safe.
  */
 final class SetTenure {
-  /** A mastership that is renewed is so within that time. */
+  /** A lapsed mastership resumes within this time, if at all. */
   static final Duration GONE = Duration.ofSeconds(8);
 
   private final String name;
@@ -25,7 +25,7 @@ final class SetTenure {
   private Epoch epoch;
   private volatile boolean over;
 
-  /** Done when it goes on under another epoch, or fails. */
+  /** Completes when the leadership resumes in a new epoch, and fails when it ends. */
   private CompletableFuture<Epoch> renewed = new CompletableFuture<>();
 
   SetTenure(String name, Group group) {
@@ -38,25 +38,28 @@ final class SetTenure {
     return epoch;
   }
 
-  /** Whether nobody else can have changed anything: only then anybody is answered. */
+  /**
+   * Whether no other member can have changed the set. Requests are answered only while this holds.
+   */
   boolean serves() {
     Mastership now = group.mastership();
     return !over && now.isValid(Instant.now()) && now.epoch().equals(epoch());
   }
 
-  /** Under which this node is master now, if it is. */
+  /** Returns the current epoch if this node is master. */
   Optional<Epoch> next() {
     Mastership now = group.mastership();
     return now.isValid(Instant.now()) ? Optional.of(now.epoch()) : Optional.empty();
   }
 
-  /** Another member serves, or may: nothing of this can be used any more. */
+  /** Whether another member may be serving, which makes the in-memory state unusable. */
   boolean isOver() {
     return over;
   }
 
   /**
-   * Those who wait are told outside of the lock: they take others, whose holders ask for the epoch.
+   * Resumes in a new epoch. Waiters run outside the lock, because they take other locks whose
+   * holders read the epoch.
    */
   void goesOn(Epoch now) {
     CompletableFuture<Epoch> waiting;
@@ -81,8 +84,8 @@ final class SetTenure {
   }
 
   /**
-   * Under which something is to be tried again that was refused: at once where there is a newer
-   * epoch, else when there is one, or after a pause under the same.
+   * Returns the epoch in which to retry a refused proposal: a newer one as soon as it exists, or
+   * the same one after a pause.
    */
   synchronized CompletionStage<Epoch> after(Epoch used, Duration pause) {
     return used.equals(epoch)

@@ -7,8 +7,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Watches the storage under one member of a set. Operations only count, and the time comes in with
- * the questions, which must be asked periodically. Times are in nanoseconds. Thread-safe.
+ * Monitors the storage of one member of a set. Operations only update counters; the time is passed
+ * to the queries, which must be called periodically. Times are in nanoseconds. Thread-safe.
  */
 public final class StorageHealth {
   /** In ascending severity. The ordinal is sent in a {@link MemberReport}. */
@@ -31,7 +31,7 @@ public final class StorageHealth {
   static final Duration SLOW_AFTER = Duration.ofSeconds(2);
   static final Duration STALLED_AFTER = Duration.ofSeconds(8);
 
-  /** A disk that hangs or fails for so long loses its replicas. */
+  /** A disk that hangs or fails for this long loses its replicas. */
   static final Duration FAULT_AFTER = Duration.ofMinutes(2);
 
   private static final Duration ERRORS_EXPIRE = Duration.ofSeconds(30);

@@ -36,21 +36,21 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** Reaches the other members of a set by the object streams, as clients reach OSDs. */
+/** Accesses the other members of a set over object streams, as clients access OSDs. */
 final class StreamCopies implements Copies {
-  /** Whoever writes waits for memory meanwhile. */
+  /** Short, because writers wait for buffers meanwhile. */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-  /** Who did not answer is not asked for so long. */
+  /** A member gets no requests for this long after a timeout. */
   private static final long REST_NANOS = Duration.ofMillis(500).toNanos();
 
   /** A disk may be busy. */
   private static final Duration SYNC_LIMIT = Duration.ofSeconds(20);
 
-  /** Writes to the same segment wait while the member gives them back. */
+  /** Writes to a segment wait while the member frees its ranges. */
   private static final int FREED_AT_ONCE = 256;
 
-  /** Stands for the others before anything is known of them: a set has more than one member. */
+  /** Stands for the other members while they are unknown, since a set has more than one member. */
   private static final List<NodeId> SOMEBODY = List.of(new NodeId(new UUID(0, 1)));
 
   private final int set;
@@ -76,7 +76,7 @@ final class StreamCopies implements Copies {
     List<MemberStatus> known = group.status().members();
     List<NodeId> witnesses = group.witnesses();
     if (known.isEmpty()) {
-      // A master that has just begun, or an epoch: until it is known who votes no sync ends.
+      // The master or the epoch is new. No sync completes until the voters are known.
       return view.set(set).map(s -> s.keepers().keepers()).orElse(SOMEBODY).stream()
           .filter(n -> !n.equals(registry.self()) && !witnesses.contains(n))
           .map(n -> new Member(n, true, false, true, false))
@@ -100,7 +100,9 @@ final class StreamCopies implements Copies {
         .toList();
   }
 
-  /** While the epoch changes, too: who has just lost its vote would count again. */
+  /**
+   * Also unknown during an epoch change, or a member that has just lost its vote would count again.
+   */
   @Override
   public int view() {
     GroupStatus now = group.status();
@@ -118,7 +120,7 @@ final class StreamCopies implements Copies {
   public long freeBytes() {
     DirectoryView view = registry.view();
     return members().stream()
-        .filter(m -> m.counts() && m.isWanted()) // who is being filled is no part of it yet
+        .filter(m -> m.counts() && m.isWanted()) // excludes members in backfill
         .flatMap(m -> view.service(m.node()).stream())
         .filter(ServiceStatus::online)
         .mapToLong(s -> s.record().freeBytes())
@@ -153,7 +155,7 @@ final class StreamCopies implements Copies {
         .thenAccept(incarnation -> {});
   }
 
-  /** In two parts where it does not lie within one object. */
+  /** Splits a transfer that crosses an object boundary. */
   private CompletionStage<Long> transfer(
       ObjectRequest.Kind kind, NodeId member, int segment, long offset, MemorySegment memory) {
     long first = Math.min(memory.byteSize(), SegmentEntity.PART - offset % SegmentEntity.PART);
@@ -172,7 +174,7 @@ final class StreamCopies implements Copies {
 
   private CompletionStage<Long> part(
       ObjectRequest.Kind kind, NodeId member, int segment, long offset, MemorySegment memory) {
-    DirectoryView view = registry.view(); // another one may say something else
+    DirectoryView view = registry.view(); // read once, because the view may change
     Optional<StreamEndpoint> there =
         view.service(member).filter(s -> isThere(view, member)).flatMap(s -> s.record().stream());
     if (there.isEmpty()) {
@@ -210,7 +212,9 @@ final class StreamCopies implements Copies {
     return tracked(member, synced(member, segment, SYNC_LIMIT).thenApply(Synced::incarnation));
   }
 
-  /** A release without watermarks reads zeros there, and tells its copy's id with a sync. */
+  /**
+   * A release without watermarks returns zeros, and reports its replica id in the reply to a sync.
+   */
   @Override
   public CompletionStage<MemberReport> report(NodeId member) {
     ByteBuffer block = ByteBuffer.allocate(CopiedFile.BLOCK);

@@ -9,34 +9,34 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was written to a segment since it was synced last, and which members have all of it. Who has
- * not is written to again, from this node's disk. Thread-safe.
+ * Tracks the writes to a segment since its last sync, and which members have acknowledged all of
+ * them. Missed writes are resent from the local disk. Thread-safe.
  */
 final class Stretch {
-  /** What one member has said to the writes. */
+  /** One member's replies to the writes. */
   private static final class Share {
     int begun;
     int done;
     boolean broken;
     @Nullable Long incarnation;
 
-    /** Somebody waits for the rest of the answers. */
+    /** Set while a sync waits for the remaining replies. */
     @Nullable CompletableFuture<Optional<Long>> ended;
   }
 
   private final Map<NodeId, Share> shares = new HashMap<>();
   private final Ranges written = new Ranges();
 
-  /** Messages that are to reach everybody, each with one write or more. */
+  /** The number of messages that every member must receive. Each has one or more writes. */
   private int messages;
 
-  /** A write begins here. */
+  /** Records the start of a local write. */
   synchronized void begins(long location, long blocks, NodeId here) {
     written.add(location, location + blocks);
     begins(here);
   }
 
-  /** A message is about to be sent to these. */
+  /** Records a message that is about to be sent to the given members. */
   synchronized void sends(List<NodeId> members) {
     messages++;
     members.forEach(this::begins);
@@ -47,9 +47,9 @@ final class Stretch {
   }
 
   /**
-   * A member has answered to one of the messages.
+   * Records a member's reply to a message.
    *
-   * @param incarnation null where it failed
+   * @param incarnation null if the write failed
    */
   void ended(NodeId member, @Nullable Long incarnation) {
     CompletableFuture<Optional<Long>> waits;
@@ -73,15 +73,15 @@ final class Stretch {
     waits.complete(outcome);
   }
 
-  /** A member that was there for a part of the messages only lacks the others. */
+  /** A member that was sent only some of the messages is incomplete. */
   private Optional<Long> outcome(Share s) {
     return s.broken || s.begun < messages ? Optional.empty() : Optional.ofNullable(s.incarnation);
   }
 
   /**
-   * Done when the member has answered to all messages; to be asked when there will be no more.
+   * Completes when the member has replied to all messages. Call it after the last one was sent.
    *
-   * @return the incarnation that has all of them, if one has
+   * @return the incarnation that has all writes, if there is one
    */
   synchronized CompletableFuture<Optional<Long>> taken(NodeId member) {
     Share s = shares.get(member);
@@ -96,12 +96,12 @@ final class Stretch {
     return waits;
   }
 
-  /** Whether nothing was written: what was, and went to nobody, is not synced by that. */
+  /** Whether nothing was written. A write that was sent to no member still needs a sync. */
   synchronized boolean isEmpty() {
     return messages == 0 && shares.isEmpty();
   }
 
-  /** Nobody needs these any more. */
+  /** Excludes freed blocks from resends. */
   synchronized void freed(long location, long blocks) {
     written.remove(location, location + blocks);
   }
@@ -123,10 +123,10 @@ final class Stretch {
     return copy;
   }
 
-  /** What was not synced after all is to be, together with what comes from now on. */
+  /** Adds the writes of a failed sync, so that the next sync covers them. */
   synchronized void addAll(Stretch earlier) {
     if (!earlier.isEmpty()) {
-      messages++; // that nobody has taken
+      messages++; // counts as a message that no member has received
       written.addAll(earlier.written());
     }
   }

@@ -11,7 +11,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Counts who has something on the disk. This node has, and counts as one. Thread-safe. */
+/**
+ * Counts the members that have completed a sync. This node always counts as one of them.
+ * Thread-safe.
+ */
 final class Vote {
   private enum Said {
     NOTHING,
@@ -28,7 +31,6 @@ final class Vote {
     members.forEach(m -> said.put(m.node(), Said.NOTHING));
   }
 
-  /** Who they are now. */
   synchronized void between(List<Copies.Member> others) {
     members = others;
     others.forEach(m -> said.putIfAbsent(m.node(), Said.LACKS));
@@ -60,7 +62,7 @@ final class Vote {
     return said.toString();
   }
 
-  /** Those of whom something has to be done before they have it. */
+  /** Returns the members that need a resend. */
   synchronized List<NodeId> lacking() {
     return others().stream()
         .filter(m -> said.get(m) == Said.LACKS || said.get(m) == Said.FULL)
@@ -71,7 +73,7 @@ final class Vote {
     return isMajority(EnumSet.of(Said.HAS));
   }
 
-  /** Whether it may be one without anything being done for those who lack something. */
+  /** Whether the outstanding replies could complete a majority without a resend. */
   synchronized boolean mayBeMajority() {
     return isMajority(EnumSet.of(Said.HAS, Said.NOTHING));
   }
@@ -86,7 +88,7 @@ final class Vote {
     return 2 * have > voters;
   }
 
-  /** Whether somebody is about to come or to go. */
+  /** Whether a member is joining or leaving. */
   synchronized boolean isChanging() {
     return members.stream().anyMatch(m -> !m.counts() || !m.isWanted());
   }
@@ -98,24 +100,23 @@ final class Vote {
   }
 
   /**
-   * Waits until a majority has it, or somebody has said that he has not and time has passed.
+   * Waits up to the given time for a majority.
    *
-   * @return whether a majority has it
+   * @return whether a majority has synced
    */
   boolean awaitMajority(Duration pause) {
     return await(this::isMajority, pause);
   }
 
   /**
-   * Waits for those who are there and are to stay.
+   * Waits for the reachable members that stay in the set.
    *
-   * @return whether all have said something
+   * @return whether all of them have replied
    */
   boolean awaitAll(Duration limit) {
     return await(this::isAnswered, limit);
   }
 
-  /** Has time pass. */
   void rest(Duration time) {
     boolean ignored = await(() -> false, time);
   }

@@ -1,9 +1,9 @@
 /**
- * Several OSDs that keep the same content: a set. One of them serves it, the master of a log that
- * they keep together. Its {@link io.troupe.osd.store.ObjectStore} is that of any OSD, over records
- * that go through the log, and over a disk that writes to all of them: {@link
- * io.troupe.osd.set.CopiedDisk}. What has a segment and block on one of them has the same on all.
- * Each member keeps its own copy complete: start at {@link io.troupe.osd.set.SetMember}.
+ * Replica sets: OSDs that store the same data. The master of the set's replicated log serves it. It
+ * runs an ordinary {@link io.troupe.osd.store.ObjectStore}, whose records go through the log and
+ * whose disk writes to all members ({@link io.troupe.osd.set.CopiedDisk}). A block has the same
+ * segment and offset on every member. Each member keeps its own replica complete: start at {@link
+ * io.troupe.osd.set.SetMember}.
  */
 @NullMarked
 package io.troupe.osd.set;

@@ -7,20 +7,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The one seam between the segments and the file system, so that tests can put a disk under them
- * that loses and tears what was not forced. A full disk is told by {@link
- * io.troupe.lsm.disk.NoSpaceException}. Thread-safe.
+ * The storage of a store's segments and small metadata files (notes). Tests substitute a disk that
+ * loses and tears unsynced writes. A full disk throws {@link io.troupe.lsm.disk.NoSpaceException}.
+ * Thread-safe.
  */
 public interface BlockDisk {
-  /** What logs and errors call it. */
+  /** Returns the name for logs and errors. */
   String name();
 
-  /** Whether others have copies of the segments, of which some may be missing here. */
+  /** Whether other OSDs have replicas of the segments, in which case some may be missing here. */
   default boolean hasCopies() {
     return false;
   }
 
-  /** Whether this node should have all that the index refers to, and lacks nothing any more. */
+  /** Whether this node should hold every block that the index references. */
   default boolean hasAll() {
     return true;
   }
@@ -40,24 +40,24 @@ public interface BlockDisk {
     return CheckedCopy.NONE;
   }
 
-  /** Whether a block may be written again that no index knows. */
+  /** Whether a block that no index references may be overwritten in place. */
   default boolean overwrites() {
     return true;
   }
 
-  /** A small file beside the segments; absent if there is none. */
+  /** Reads a note, which is a small metadata file next to the segments. */
   Optional<byte[]> readNote(String note) throws IOException;
 
-  /** Writes or replaces a note, as a whole and durably. */
+  /** Writes or replaces a note atomically and durably. */
   void writeNote(String note, byte[] bytes) throws IOException;
 
-  /** Durable on return; no error where there is none. */
+  /** Durably removes a note, if it exists. */
   void removeNote(String note) throws IOException;
 
-  /** Numbers of the segments that are there. */
+  /** Returns the numbers of the existing segments. */
   List<Integer> list() throws IOException;
 
-  /** A new segment; its name is durable when this returns. */
+  /** Creates a segment and makes its directory entry durable. */
   BlockFile create(int id) throws IOException;
 
   BlockFile open(int id) throws IOException;
@@ -70,12 +70,12 @@ public interface BlockDisk {
     return has(id) ? open(id) : create(id);
   }
 
-  /** A segment that {@link #list} did not name, where others may have what it holds. */
+  /** Opens a segment that {@link #list} did not return, if other replicas may have its data. */
   default Optional<BlockFile> find(int id) throws IOException {
     return Optional.empty();
   }
 
-  /** Deletes, sooner or later durably. */
+  /** Deletes a segment. The deletion becomes durable later. */
   void delete(int id) throws IOException;
 
   long freeBytes() throws IOException;

@@ -8,36 +8,33 @@ import java.util.List;
 
 /** The open file of a segment. Thread-safe. */
 public interface BlockFile extends Closeable {
-  /** What logs and errors call it. */
+  /** Returns the name for logs and errors. */
   String name();
 
-  /** Writes the whole buffer, growing the file where it ends before that. */
+  /** Writes the whole buffer, and extends the file if necessary. */
   void write(long offset, ByteBuffer from) throws IOException;
 
-  /** The same of much that nobody reads soon: it need take no room in the system's memory. */
+  /** Writes bulk data that will not be read soon, and may bypass the page cache. */
   default void writeThrough(long offset, ByteBuffer from) throws IOException {
     write(offset, from);
   }
 
-  /** Fills the whole buffer; what lies behind the end of the file reads as zeros. */
+  /** Fills the whole buffer, with zeros beyond the end of the file. */
   void read(long offset, ByteBuffer into) throws IOException;
 
-  /**
-   * As {@link #read}, of what the disk itself has; it takes no room in the system's memory
-   * afterwards.
-   */
+  /** As {@link #read}, but bypasses the page cache. */
   default void readFromDisk(long offset, ByteBuffer into) throws IOException {
     read(offset, into);
   }
 
-  /** What somebody else has of it. */
+  /** Another member's replica of the segment. */
   @FunctionalInterface
   interface Copy {
     /**
      * As {@link BlockFile#read}.
      *
-     * @return whether this copy {@linkplain BlockFile#isKnownToHold is known to hold} the range
-     * @throws CopyAwayException if nobody knows now what it has
+     * @return whether this replica {@linkplain BlockFile#isKnownToHold is known to hold} the range
+     * @throws CopyAwayException if the replica is unreachable
      */
     boolean read(long offset, ByteBuffer into) throws IOException;
   }
@@ -47,34 +44,39 @@ public interface BlockFile extends Closeable {
     return true;
   }
 
-  /** Those that others have now, any of which may be better than this one. */
+  /** Returns the other replicas, which may have blocks that are bad here. */
   default List<Copy> copies() {
     return List.of();
   }
 
-  /** Writes what a copy had, here only. */
+  /** Writes good data from another replica, to the local disk only. */
   default void mend(long offset, ByteBuffer good) throws IOException {
     write(offset, good);
   }
 
-  /** Makes the contents durable. A failure is final: nobody knows then what is on the disk. */
+  /**
+   * Makes the contents durable. A failure is final, because the state of the disk is then unknown.
+   */
   void force() throws IOException;
 
   /**
-   * Begins to write a range out, so that a later force finds less to do. Tells of no failure: the
-   * next force does.
+   * Starts to write a range to the disk, so that a later force has less to do. Only that force
+   * reports failures.
    */
   void beginWriteOut(long offset, long length);
 
-  /** The same, and what has been written out before takes no room in the system's memory. */
+  /**
+   * As {@link #beginWriteOut}, and also drops the pages that are already written from the page
+   * cache.
+   */
   default void letGo(long offset, long length) {
     beginWriteOut(offset, length);
   }
 
-  /** Gives a range back to the file system, where that can. It reads as zeros then. */
+  /** Punches a hole if the file system supports it. The range then reads as zeros. */
   void punch(long offset, long length) throws IOException;
 
-  /** The same of several: who has to tell others does so once. */
+  /** Punches several holes, which a replicated file sends to the other members together. */
   default void punch(List<ByteRange> ranges) throws IOException {
     for (ByteRange r : ranges) {
       punch(r.offset(), r.length());

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Tells from an object index which blocks a copy should hold. It needs no open store, so followers
- * use it too. Reads fail with {@link StoreException}. Thread-safe.
+ * Derives from an object index which blocks a copy should hold. It needs no open store, so
+ * followers use it too. Reads fail with {@link StoreException}. Thread-safe.
  */
 public final class BlockIndex {
   /** The name of the index that holds the block maps. */

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the blocks of one object lie, and their checksums; the value of the object index. Not
+ * The locations and checksums of one object's blocks; the value in the object index. Not
  * thread-safe.
  *
  * <pre>
@@ -19,14 +19,16 @@ import org.jspecify.annotations.Nullable;
  *   |                                  CRC32C of each block (u32 each) |
  * </pre>
  *
- * A block that no run holds is a hole and reads as zeros. Blocks are stored whole; what an object
- * does not reach is zero. Format 2 has runs of inline blocks, too, with segment 0xFFFFFFFF: their
- * bytes are in a record of {@link InlineBlocks}, and their checksums are those of these bytes.
- * Blocks of segment 0, which there is not, are lost: an error until they are written whole. Format
- * 3 is format 2 with the truncate epoch (i32) in which the object began behind the format; it is
- * written of files that were truncated, so that {@link Cuts} tell what they cut off. Format 4 is
- * format 3 of a staged object, in which each inline block has a record of its own (see {@link
- * Inlining}). In all formats {@link ZeroBlocks} may follow the runs.
+ * <p>A block outside all runs is a hole and reads as zeros. Blocks are stored whole and padded with
+ * zeros. Blocks in segment 0, which does not exist, are lost: they read as EIO until they are
+ * completely overwritten.
+ *
+ * <p>Format 2 adds runs of inline blocks, with segment 0xFFFFFFFF. Their bytes are in an {@link
+ * InlineBlocks} record, and their checksums cover those bytes. Format 3 adds, after the format
+ * byte, the truncate epoch (i32) in which the object was created. It is used for truncated files,
+ * so that {@link Cuts} can identify the truncated objects. Format 4 is format 3 for a staged
+ * object, in which each inline block has its own record (see {@link Inlining}). In all formats
+ * {@link ZeroBlocks} may follow the runs.
  */
 final class BlockMap {
   static final int BLOCK_BYTES = 4096;
@@ -36,7 +38,7 @@ final class BlockMap {
   private static final byte FORMAT_STAGED = 4;
   private static final int INLINE_SEGMENT = -1;
 
-  /** No segment has this number: what was there is gone for good. */
+  /** No segment has this number. It marks permanently lost blocks. */
   private static final int LOST_SEGMENT = 0;
 
   private static final int MAX_BLOCKS = (1 << 20) / BLOCK_BYTES;
@@ -45,7 +47,7 @@ final class BlockMap {
   private static final long INLINE = Long.MIN_VALUE;
   private static final int HEADER_BYTES = 4 * 24;
 
-  /** A map's node, an array's header, a number. */
+  /** The heap overhead of a map node, an array header and a boxed key. */
   private static final int INLINE_HEADER_BYTES = 80;
 
   /** Whether bytes that were read from a segment are the block that was written. */
@@ -60,7 +62,9 @@ final class BlockMap {
   private int[] checksums = new int[0];
   private ZeroBlocks zeroBlocks = ZeroBlocks.NONE;
 
-  /** Allocated since the map was last sealed: the durable index does not know them. */
+  /**
+   * The blocks allocated since the map was last sealed, which the durable index does not reference.
+   */
   private boolean[] fresh = new boolean[0];
 
   /** Bytes of the inline blocks; arrays are never changed. */
@@ -75,42 +79,45 @@ final class BlockMap {
   /** Absent for most maps, which were never staged. */
   private @Nullable StagedChanges stagedChanges;
 
-  /** An object that was cut off and is written again begins anew. */
+  /**
+   * The truncate epoch in which the object was created. A write to a truncated object creates a new
+   * one.
+   */
   private int begunIn;
 
-  /** Blocks of the object that was there before and still is in the index. */
+  /** The blocks of the truncated object that this one replaces, which is still in the index. */
   private Runs cutOff = NOTHING;
 
   private Optional<StoreFailure> doubt = Optional.empty();
 
-  /** An object that does not exist yet. */
+  /** Returns the map of a new object. */
   static BlockMap begin(int truncateEpoch) {
     BlockMap map = new BlockMap();
     map.begunIn = truncateEpoch;
     return map;
   }
 
-  /** An object that is written where another one was cut off, and is still in the index. */
+  /** Returns the map of a new object that replaces a truncated one which is still in the index. */
   static BlockMap beginOver(BlockMap gone, int truncateEpoch) {
     BlockMap map = begin(truncateEpoch);
     map.cutOff = new Runs();
     gone.addStoredTo(map.cutOff);
     map.mayHaveInlineRecord = gone.mayHaveInlineRecord;
     gone.stagedRecords().stream().forEach(map::stagedRecordChanged);
-    map.doubt = gone.doubt; // it may have been written again, and that be lost
+    map.doubt = gone.doubt; // the index may have lost a later write
     return map;
   }
 
-  /** Says why a hole may hide what the index has lost. */
+  /** Records why a hole may hide data that the index has lost. */
   BlockMap doubt(Optional<StoreFailure> why) {
     doubt = why;
     return this;
   }
 
   /**
-   * To be asked before a hole is taken for zeros, or the object changed.
+   * Must be called before a hole is read as zeros or the object is changed.
    *
-   * @throws StoreFailure EIO where the index may have lost something of it
+   * @throws StoreFailure EIO if the index may have lost part of the object
    */
   void requireNoDoubt() throws StoreFailure {
     if (doubt.isPresent()) {
@@ -122,7 +129,9 @@ final class BlockMap {
     return doubt.isPresent();
   }
 
-  /** What it may have held and is not in a segment is lost, and what it has is right. */
+  /**
+   * Marks the leading blocks that are not in a segment as lost, and trusts the map from then on.
+   */
   void settleDoubt(int blocks) {
     for (int b = 0; b < blocks; b++) {
       if (!isStored(b)) {
@@ -132,7 +141,7 @@ final class BlockMap {
     doubt = Optional.empty();
   }
 
-  /** Inline blocks are not to be trusted. */
+  /** Marks the inline blocks as lost, because they may be stale. */
   void loseInline() {
     for (int b = 0; b < locations.length; b++) {
       if (isInline(b)) {
@@ -172,7 +181,7 @@ final class BlockMap {
     return cutOff != NOTHING;
   }
 
-  /** Blocks that the first commit of this map frees; told once. */
+  /** Returns, once, the blocks that the first commit of this map frees. */
   Runs takeCutOff() {
     Runs taken = cutOff;
     cutOff = NOTHING;
@@ -200,12 +209,12 @@ final class BlockMap {
     return block >= locations.length || locations[block] == HOLE;
   }
 
-  /** It lies in the index itself. */
+  /** Whether the block is stored in the index. */
   boolean isInline(int block) {
     return location(block) == INLINE;
   }
 
-  /** It lies in a segment. */
+  /** Whether the block is stored in a segment. */
   boolean isStored(int block) {
     long l = location(block);
     return l != HOLE && l != INLINE;
@@ -215,7 +224,7 @@ final class BlockMap {
     return inline;
   }
 
-  /** Absent where the index lacks what it should have. */
+  /** Returns an inline block's bytes, or empty if they are missing from the index. */
   Optional<byte[]> inlineBytes(int block) {
     return Optional.ofNullable(inline.get(block));
   }
@@ -310,7 +319,7 @@ final class BlockMap {
     return block < fresh.length && fresh[block];
   }
 
-  /** There is a block in a segment, and no index knows it. */
+  /** Whether the block is in a segment and no index references it. */
   boolean mayBeOverwritten(int block) {
     return isFresh(block) && isStored(block);
   }
@@ -331,7 +340,7 @@ final class BlockMap {
     return copy;
   }
 
-  /** Lets a block be inline; the bytes are not to be changed any more. */
+  /** Stores a block inline. The array must not change afterwards. */
   void setInline(int block, byte[] bytes, int checksum) {
     staged = isStaged();
     set(block, INLINE, checksum);
@@ -365,7 +374,6 @@ final class BlockMap {
     fresh[block] = true;
   }
 
-  /** Lets a block read as zeros, and take no space. */
   void makeHole(int block) {
     if (block < locations.length) {
       dropInline(block);
@@ -376,7 +384,7 @@ final class BlockMap {
     }
   }
 
-  /** Makes room for so many blocks; new ones are holes. */
+  /** Grows the map to the given number of blocks; new ones are holes. */
   private void reach(int blocks) {
     int old = locations.length;
     if (blocks > old) {
@@ -409,7 +417,7 @@ final class BlockMap {
     return true;
   }
 
-  /** What it takes in memory: three arrays, inline blocks, and all their and its own headers. */
+  /** Estimates the heap size: three arrays, the inline blocks, and all object headers. */
   int memoryBytes() {
     int bytes = HEADER_BYTES + locations.length * (Long.BYTES + Integer.BYTES + 1);
     for (byte[] b : inline.values()) {
@@ -440,7 +448,7 @@ final class BlockMap {
     }
   }
 
-  /** From now on no block may be overwritten in place: the index is about to know them. */
+  /** Forbids overwrites in place, because the index is about to reference the blocks. */
   void seal() {
     mayHaveInlineRecord |= !staged && !inline.isEmpty();
     Arrays.fill(fresh, false);
@@ -456,7 +464,7 @@ final class BlockMap {
     }
   }
 
-  /** All blocks in segments. */
+  /** Adds all blocks that are in segments. */
   void addStoredTo(Runs found) {
     for (long l : locations) {
       if (l != HOLE && l != INLINE && !isLost(l)) {
@@ -466,7 +474,7 @@ final class BlockMap {
   }
 
   /**
-   * Blocks from {@code first} on that lie behind each other on disk, or are all inline; at least 1,
+   * Counts the blocks from {@code first} on that are contiguous on disk, or all inline; at least 1,
    * at most {@code max}.
    */
   int run(int first, int max) {
@@ -490,9 +498,9 @@ final class BlockMap {
   }
 
   /**
-   * The record.
+   * Encodes the index record.
    *
-   * @param withEpoch whether it matters when the object began
+   * @param withEpoch whether to include the creation epoch
    */
   byte[] encode(boolean withEpoch) {
     int runs = 0;
@@ -540,12 +548,12 @@ final class BlockMap {
     return out.array();
   }
 
-  /** A run of a record. */
+  /** Receives each run of a record. */
   private interface RecordVisitor {
     void run(int first, int blocks, int segment, int block, ByteBuffer checksums);
   }
 
-  /** Visits the runs of a record; returns the epoch in which the object began, or 0. */
+  /** Visits the runs of a record, and returns the object's creation epoch or 0. */
   private static int visit(ByteBuffer in, RecordVisitor each) {
     byte format = in.get();
     if (format < FORMAT || format > FORMAT_STAGED) {
@@ -564,7 +572,7 @@ final class BlockMap {
     return epoch;
   }
 
-  /** The blocks in segments of a record, without making a map of it. */
+  /** Visits a record's blocks in segments without decoding the whole map. */
   static void visitStored(ByteBuffer record, Runs.Visitor each) {
     int ignored =
         visit(
@@ -576,7 +584,7 @@ final class BlockMap {
             });
   }
 
-  /** A map whose inline blocks, where it {@linkplain #mayHaveInlineRecord has any}, are missing. */
+  /** Decodes a map without the bytes of its {@linkplain #mayHaveInlineRecord inline blocks}. */
   static BlockMap decode(byte[] value) {
     int[] blocks = {0};
     int epoch = visit(ByteBuffer.wrap(value), (first, n, s, b, checksums) -> blocks[0] = first + n);
@@ -598,7 +606,7 @@ final class BlockMap {
     mayHaveInlineRecord |= isInline && !staged;
   }
 
-  /** Adds the bytes in a record of inline blocks; others in there are not its own. */
+  /** Adds the bytes from an inline record, and ignores blocks that are not inline in this map. */
   BlockMap with(byte[] inlineRecord) {
     Map<Integer, byte[]> found = InlineBlocks.decode(inlineRecord);
     found.keySet().removeIf(b -> !isInline(b));

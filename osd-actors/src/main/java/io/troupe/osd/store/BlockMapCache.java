@@ -11,13 +11,13 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Block maps that are what the index holds, of all files of a store: the least recently used go
- * when they need too many bytes. A map that is changed must be taken out first, since nobody else
- * keeps what is in here from being read as the durable state. Only the single writer of a file asks
- * for its maps. Thread-safe; the lock is held for a look-up, or for what {@link #drop} drops.
+ * An LRU cache of the clean block maps of all files of a store, bounded in bytes. A map must be
+ * removed before it is changed, because cached maps are taken for the durable state. Only a file's
+ * single writer requests its maps. Thread-safe; the lock is held for one lookup or one {@link
+ * #drop}.
  */
 final class BlockMapCache {
-  /** An estimate of what an entry needs beside the map: its keys and nodes, and a file its set. */
+  /** The estimated overhead of an entry: its keys and nodes, and the file's set. */
   static final int ENTRY_BYTES = 384;
 
   private record Key(FileId file, long object) {}
@@ -38,7 +38,9 @@ final class BlockMapCache {
     return e == null ? null : e.map();
   }
 
-  /** Puts a map in that nobody changes while it is here; a larger one than all room stays out. */
+  /**
+   * Adds a map, which must not change while it is cached. A map larger than the cache is not kept.
+   */
   synchronized void put(FileId file, long object, BlockMap map) {
     remove(file, object);
     Entry added = new Entry(map, ENTRY_BYTES + map.memoryBytes());
@@ -68,7 +70,7 @@ final class BlockMapCache {
     }
   }
 
-  /** Takes all maps of a file out. */
+  /** Removes all maps of a file. */
   synchronized void drop(FileId file) {
     Set<Long> dropped = objects.remove(file);
     if (dropped != null) {
@@ -78,7 +80,7 @@ final class BlockMapCache {
     }
   }
 
-  /** Visits a file's maps without using them: they go as early as before. */
+  /** Visits a file's maps without changing the eviction order. */
   synchronized void forEach(FileId file, BiConsumer<Long, BlockMap> each) {
     entries.forEach(
         (key, entry) -> {

@@ -73,7 +73,7 @@ final class BlockRecovery {
     }
   }
 
-  /** Settles unproven zeros, after all of so many other members were asked. */
+  /** Settles unproven zeros after all other members, whose number is given, were asked. */
   void settleZeros(int members) {
     for (int k = unsettled.nextSetBit(0); k >= 0; k = unsettled.nextSetBit(k + 1)) {
       boolean isUnanimous = zeroVotes[k] == members && (members > 0 || localZeros.get(k));

@@ -11,21 +11,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts the bytes of writes into blocks: in place where only this run knows them, else into new ones
- * or into the index. A write that finds no room leaves nothing behind. For one thread at a time.
+ * Stores written data in blocks: in place if the blocks are uncommitted, and otherwise in new
+ * blocks or inline in the index. A write that finds no space has no effect. Not thread-safe.
  */
 final class BlockWriter {
   private static final Logger LOG = LoggerFactory.getLogger(BlockWriter.class);
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
 
-  /** Whole blocks that are to lie behind each other in the object. */
+  /** Consecutive whole blocks of an object. */
   private record Piece(int first, MemorySegment bytes) {
     int blocks() {
       return (int) (bytes.byteSize() / BLOCK);
     }
   }
 
-  /** Where new blocks of an object went. */
+  /** New blocks of an object, with their location. */
   private record Placed(int first, Segments.Extent extent, MemorySegment bytes) {}
 
   private final ObjectStore store;
@@ -33,7 +33,7 @@ final class BlockWriter {
   private final ObjectMaps maps;
   private final Inlining inlining;
 
-  /** Why what is in memory must not be made durable. */
+  /** The reason why the in-memory state must not be committed. */
   private Optional<StoreFailure> damage = Optional.empty();
 
   BlockWriter(ObjectStore store, Blocks blocks, ObjectMaps maps, Inlining inlining) {
@@ -43,12 +43,15 @@ final class BlockWriter {
     this.inlining = inlining;
   }
 
-  /** Present where blocks hold neither what was acknowledged before nor what was to come. */
+  /**
+   * Returns the failure that left blocks with neither their acknowledged nor their new data, if
+   * any.
+   */
   Optional<StoreFailure> damage() {
     return damage;
   }
 
-  /** All that was in memory is gone. */
+  /** Clears the damage after the in-memory state was discarded. */
   void forgetDamage() {
     damage = Optional.empty();
   }
@@ -56,7 +59,7 @@ final class BlockWriter {
   /**
    * Writes a range.
    *
-   * @throws StoreFailure ENOSPC, and the range is as it was; or EIO
+   * @throws StoreFailure ENOSPC, which leaves the range unchanged, or EIO
    */
   void write(long object, int offset, MemorySegment data) throws StoreFailure {
     BlockMap map = maps.get(object);
@@ -96,15 +99,14 @@ final class BlockWriter {
   }
 
   /**
-   * Lets a range read as zeros. Blocks that have nothing else become holes, and are free with the
-   * next commit.
+   * Zeroes a range. Blocks without other data become holes, and the next commit frees them.
    *
-   * @throws StoreFailure ENOSPC or EIO, and a part of the range is as it was
+   * @throws StoreFailure ENOSPC or EIO, which leave part of the range unchanged
    */
   void punch(long object, int offset, int length) throws StoreFailure {
     BlockMap map = maps.get(object);
     map.requireNoDoubt();
-    maps.changed(object, map); // also where there is nothing: the commit notes that it was zeroed
+    maps.changed(object, map); // even for a hole, so that the commit records the punch
     int end = offset + length;
     for (int at = offset; at < end; ) {
       int next = Math.min(end, (at / BLOCK + 1) * BLOCK);
@@ -147,7 +149,7 @@ final class BlockWriter {
     map.makeHole(block);
   }
 
-  /** The range as whole blocks: what it does not cover of the first and the last is read. */
+  /** Splits a range into whole blocks, and reads the uncovered parts of the first and last one. */
   private List<Piece> pieces(Arena arena, long object, BlockMap map, int offset, MemorySegment data)
       throws StoreFailure {
     List<Piece> pieces = new ArrayList<>(3);
@@ -198,8 +200,8 @@ final class BlockWriter {
   }
 
   /**
-   * An object that is written to in segments has nothing inline: its inline blocks stay few. They
-   * go there together, since each write to a segment may be one to several disks.
+   * Moves an object's inline blocks to a segment, which keeps inline data small. They are written
+   * together, since each segment write may go to several disks.
    */
   private void moveToSegments(long object, BlockMap map) throws StoreFailure {
     List<Integer> inline = List.copyOf(map.inlineBlocks().keySet());
@@ -227,7 +229,7 @@ final class BlockWriter {
     }
   }
 
-  /** New blocks come first, since they may find no room: nothing has happened then. */
+  /** Writes new blocks before it overwrites any, so that ENOSPC leaves the object unchanged. */
   private void store(long object, BlockMap map, List<Piece> pieces) throws StoreFailure {
     List<Placed> placed = new ArrayList<>(pieces.size());
     try {
@@ -278,7 +280,9 @@ final class BlockWriter {
     return store.segments().overwrites() && map.mayBeOverwritten(block);
   }
 
-  /** How many blocks of a piece, from one on, are alike: new, or to be overwritten at one go. */
+  /**
+   * Counts the consecutive blocks of a chunk that are all new, or can be overwritten in one write.
+   */
   private int run(BlockMap map, Piece p, int from) {
     int block = p.first() + from;
     boolean inPlace = isInPlace(map, block);
@@ -292,8 +296,7 @@ final class BlockWriter {
   }
 
   /**
-   * Where it fails, the blocks hold neither what was acknowledged before nor what comes now: that
-   * must not be synced as if it were whole.
+   * Overwrites blocks in place. After a failure their data is undefined, and must not be synced.
    */
   private void overwrite(long object, BlockMap map, Piece p, int from, int n) throws StoreFailure {
     int first = p.first() + from;
@@ -302,7 +305,8 @@ final class BlockWriter {
     try {
       blocks.overwrite(location, part);
     } catch (StoreFailure e) {
-      // Not ENOSPC, which a file system may say that never writes in place: that changes nothing.
+      // A copy-on-write file system may report ENOSPC here, but callers take that to mean no
+      // change.
       StoreFailure damaged =
           new StoreFailure(Errno.EIO, "unsynced blocks are damaged: " + e.detail(), e);
       damage = Optional.of(damaged);
@@ -315,12 +319,12 @@ final class BlockWriter {
   }
 
   /**
-   * A copy of an object's map without what lies behind its new end. A block that ends in between
-   * goes into the index: that has room on a full disk, too. Where that block is damaged, or the
-   * object in doubt, it is an error from then on, and keeps nobody from cutting: no write to the
-   * file is taken before that is done.
+   * Returns a copy of the map, truncated to a new length. A partial last block is stored inline,
+   * because the index has space even on a full disk. Damaged or possibly missing blocks are marked
+   * as lost instead of failing the truncate, since the file accepts no writes until it has
+   * succeeded.
    *
-   * @throws StoreFailure if the last block cannot be read now
+   * @throws StoreFailure if the last block is temporarily unreadable
    */
   BlockMap cut(long object, BlockMap whole, int keptBytes, Runs freed) throws StoreFailure {
     BlockMap map = whole.copy();

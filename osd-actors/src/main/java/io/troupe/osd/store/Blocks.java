@@ -11,7 +11,7 @@ import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whole blocks of one file's objects, to and from the segments. Thread-safe. */
+/** Reads, verifies and writes whole blocks of one file in the segments. Thread-safe. */
 record Blocks(ObjectStore store, FileId file) {
   private static final Logger LOG = LoggerFactory.getLogger(Blocks.class);
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
@@ -67,23 +67,23 @@ record Blocks(ObjectStore store, FileId file) {
     }
   }
 
-  /** What is known of the other copies of a block that is bad here; the last one says most. */
+  /** The state of the other replicas of a locally bad block. Later constants take precedence. */
   enum Others {
     ALL_BAD,
-    /** One that nobody counts on any more cannot be asked. */
+    /** A replica that is declared lost is unreachable. */
     GIVEN_UP,
-    /** One cannot be asked just now, which may be good. */
+    /** A replica that may be good is temporarily unreachable. */
     AWAY
   }
 
   /**
-   * Why a block is not what was written.
+   * Describes a corrupt or unreadable block.
    *
-   * @param block of those that were to be read
+   * @param block its index among the blocks that were read
    */
   record Damage(int block, String how, Others others) {}
 
-  /** Whoever asks again may find it. */
+  /** Returns EBUSY, because a retry may reach a good replica. */
   private StoreFailure away(long object, Damage damage) {
     return new StoreFailure(
         Errno.EBUSY,
@@ -91,9 +91,9 @@ record Blocks(ObjectStore store, FileId file) {
   }
 
   /**
-   * Reads blocks that lie behind each other in a segment, and says nothing of what no copy has.
+   * Reads contiguous blocks of a segment. Damage on all replicas is returned, not logged.
    *
-   * @param into as large as they are
+   * @param into its size determines the number of blocks
    */
   private Optional<Damage> readStored(long object, BlockMap map, int first, MemorySegment into)
       throws StoreFailure {
@@ -129,7 +129,7 @@ record Blocks(ObjectStore store, FileId file) {
     return Optional.empty();
   }
 
-  /** What this node had not got yet is no damage. */
+  /** Reports a repair, unless this node may simply not have received the block yet. */
   private void tellOfMending(long object, long location, String how) throws StoreFailure {
     if (store.hasAll()) {
       store.mended(1);
@@ -213,12 +213,12 @@ record Blocks(ObjectStore store, FileId file) {
     return damaged(object, place(first + damage.block()), damage.how());
   }
 
-  /** What logs call an object. */
+  /** Describes an object for the log. */
   String name(long object) {
     return "file=" + file + " object=" + object + " osd=" + store.osd();
   }
 
-  /** What logs call a place on the disk. */
+  /** Describes a disk location for the log. */
   String place(long location) throws StoreFailure {
     return "segment="
         + store.segments().of(BlockMap.segmentOf(location)).name()
@@ -233,9 +233,9 @@ record Blocks(ObjectStore store, FileId file) {
   }
 
   /**
-   * Writes to where nothing was.
+   * Writes data to newly allocated blocks.
    *
-   * @return where; the first blocks only, where not all fit behind each other
+   * @return the extent, which covers only a prefix if the data does not fit contiguously
    * @throws StoreFailure ENOSPC or EIO; nothing is allocated then
    */
   Segments.Extent append(MemorySegment data) throws StoreFailure {
@@ -251,9 +251,9 @@ record Blocks(ObjectStore store, FileId file) {
   }
 
   /**
-   * Writes over blocks.
+   * Overwrites blocks in place.
    *
-   * @throws StoreFailure EIO; nobody knows then what the blocks hold
+   * @throws StoreFailure EIO, which leaves their data undefined
    */
   void overwrite(long location, MemorySegment data) throws StoreFailure {
     Segment segment = store.segments().of(BlockMap.segmentOf(location));

@@ -15,13 +15,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What there is of a file on this OSD, synced or not. For the thread of its owner; see {@link
- * FileObjects}.
+ * Reads and lists a file's data on this OSD, synced or not. Only for the thread of the file's
+ * owner; see {@link FileObjects}.
  */
 public final class Content {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
 
-  /** Extents that are told at a time, or as many as one object more has. */
+  /** A reply may exceed this by the extents of one object. */
   private static final int EXTENTS_AT_ONCE = 4096;
 
   private final FileObjects objects;
@@ -48,10 +48,10 @@ public final class Content {
   }
 
   /**
-   * Up to where an object has other content than zeros.
+   * Returns the end of an object's non-zero data.
    *
-   * @param from what lies before is of no interest, and need not be read
-   * @throws StoreFailure EBUSY where that cannot be told now: there may be more than is known
+   * @param from the lowest result of interest; data before it need not be read
+   * @throws StoreFailure EBUSY if the end cannot be determined now
    */
   public int endOf(long object, int from) throws StoreFailure {
     BlockMap map = maps.get(object);
@@ -74,11 +74,11 @@ public final class Content {
       if (!e.isDamage()) {
         throw e;
       }
-      return Math.max(from, last * BLOCK + 1); // who writes there learns of it
+      return Math.max(from, last * BLOCK + 1); // a write to the block will report the damage
     }
   }
 
-  /** Whether an object has anything but holes and zeros in a range; what cannot be read counts. */
+  /** Whether a range has anything but holes and zeros. Unreadable blocks count as data. */
   public boolean isThere(long object, int from, int length) throws StoreFailure {
     BlockMap map = maps.get(object);
     int end = from + length;
@@ -107,23 +107,23 @@ public final class Content {
     }
   }
 
-  // ---- which objects there are
+  // ---- listing objects
 
   /**
-   * Some objects that have content.
+   * A page of objects that have data.
    *
-   * @param next where to go on; {@link Long#MAX_VALUE} where there are no more
+   * @param next the start of the next page, or {@link Long#MAX_VALUE} at the end
    */
   public record Listed(List<Long> objects, long next) {}
 
   /**
-   * The objects from one on, as many as can be looked at in some milliseconds.
+   * Lists objects from the given one on, for a few milliseconds.
    *
-   * @throws StoreFailure EIO if the index cannot be read, or may have lost some
+   * @throws StoreFailure EIO if the index cannot be read, or may have lost objects
    */
   public Listed list(long first) throws StoreFailure {
     requireNoDoubt(first);
-    if (objects.record().mayMissTruncates()) { // the other one would take them for known
+    if (objects.record().mayMissTruncates()) { // the migration's target would trust the data
       throw new StoreFailure(
           Errno.EIO, "truncates of file " + file + " may be lost; it can be copied to a new one");
     }
@@ -167,13 +167,13 @@ public final class Content {
   }
 
   /**
-   * Some objects that are there, synced or not.
+   * A page of block maps, synced or not.
    *
-   * @param next where to go on; {@link Long#MAX_VALUE} where there are no more
+   * @param next the start of the next page, or {@link Long#MAX_VALUE} at the end
    */
   record Part(SortedMap<Long, BlockMap> objects, long next) {}
 
-  /** The objects from one on, as many as can be looked at in some milliseconds. */
+  /** Loads block maps from the given object on, for a few milliseconds. */
   Part objectsFrom(long first) throws StoreFailure {
     Cuts cuts = objects.record().cuts();
     List<ObjectIndex.Stored> found = store.index().first(file, first, store.objectsAtOnce());
@@ -191,9 +191,9 @@ public final class Content {
   }
 
   /**
-   * Which parts of some objects from one on take space.
+   * Returns a page of allocated extents, from the given object on.
    *
-   * @throws StoreFailure EIO if the index cannot be read, or has lost what would pass for holes
+   * @throws StoreFailure EIO if the index cannot be read, or lost objects could appear as holes
    */
   public ReplicaExtents extentsFrom(long first) throws StoreFailure {
     requireNoDoubt(first);

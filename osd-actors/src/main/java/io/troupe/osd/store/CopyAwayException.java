@@ -2,16 +2,16 @@ package io.troupe.osd.store;
 
 import java.io.IOException;
 
-/** A copy cannot be asked just now: what it has is not known, and not lost. */
+/** A replica is unreachable, so its data is unknown rather than lost. */
 public final class CopyAwayException extends IOException {
   private static final long serialVersionUID = 1L;
 
   private final boolean givenUp;
 
   /**
-   * Of a copy that is somewhere else.
+   * Creates the exception.
    *
-   * @param givenUp nobody counts on it any more: what only it has keeps nobody from going on
+   * @param givenUp the replica is declared lost, so nothing waits for data that only it has
    */
   public CopyAwayException(boolean givenUp, Throwable cause) {
     super("a copy cannot be asked: " + cause.getMessage(), cause);

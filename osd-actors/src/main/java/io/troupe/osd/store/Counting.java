@@ -14,14 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts after a start which blocks of older segments the index refers to, some objects at a time,
- * while the store serves. It sees the index as it was at the start; what goes since is taken off
- * the count by whoever frees it, before or after.
+ * Counts the live blocks of older segments after a start, in steps, while the store serves. It
+ * reads the index as of the start. Blocks freed since are subtracted when they are freed, in either
+ * order.
  */
 final class Counting implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Counting.class);
 
-  /** Some milliseconds: others wait for the same thread. */
+  /** A few milliseconds of work, because other tasks share the thread. */
   private static final int OBJECTS_AT_ONCE = 1000;
 
   private final Segments segments;
@@ -37,10 +37,10 @@ final class Counting implements Runnable {
   private volatile boolean stopped;
 
   /**
-   * Pins the index as it is now.
+   * Takes a snapshot of the index.
    *
-   * @param kept segments with lower numbers are not to be touched
-   * @param background one task after the other; has to be given this one
+   * @param kept segments with lower numbers must be kept whole
+   * @param background a serial executor, to which the caller must submit this task
    */
   Counting(ObjectIndex index, Segments segments, Lineage lineage, int kept, Executor background) {
     this.segments = segments;
@@ -51,7 +51,7 @@ final class Counting implements Runnable {
     segments.newestOld().forEach(id -> newest.put(id, new BitSet()));
   }
 
-  /** The next step. */
+  /** Runs one step. */
   @Override
   public void run() {
     boolean more = false;
@@ -63,7 +63,7 @@ final class Counting implements Runnable {
         done = true;
       }
     } catch (StoreException | IOException e) {
-      // Until the next start no segment is given back as a whole.
+      // No old segment is deleted until the next start.
       LOG.warn("event=count-failed cause=\"{}\"", e.getMessage());
     } finally {
       if (!more) {
@@ -104,7 +104,7 @@ final class Counting implements Runnable {
     return done;
   }
 
-  /** Lets no further step count; done when there is none. */
+  /** Cancels the count. The future completes when no step is running. */
   CompletableFuture<Void> stop() {
     stopped = true;
     return ended;

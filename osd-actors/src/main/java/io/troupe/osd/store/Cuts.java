@@ -4,14 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Truncates that are done for everybody who asks, while objects that they cut off are still in the
- * index: these count as not there, and go in steps. An object that was written again since is told
- * apart by the epoch in which that began. A delete is a truncate to nothing that no epoch follows.
+ * Committed truncates whose objects are still in the index. These objects count as deleted, and are
+ * purged in steps. An object written since is recognized by its creation epoch. A delete is a
+ * truncate to zero with the highest possible epoch.
  *
- * @param pending ascending by epoch, and by object: one that cuts off more replaces those before it
+ * @param pending ascending by epoch and by object; a truncate replaces earlier ones that removed
+ *     less
  */
 record Cuts(List<Cut> pending) {
-  /** More wait until the objects of these are gone. */
+  /** Further truncates wait until the objects of these are purged. */
   static final int MOST = 8;
 
   static final Cuts NONE = new Cuts(List.of());
@@ -22,8 +23,8 @@ record Cuts(List<Cut> pending) {
   /**
    * One truncate.
    *
-   * @param from the first object that it cut off
-   * @param epoch objects that were begun in an earlier one are gone
+   * @param from the first object that it removed
+   * @param epoch objects created in an earlier epoch are removed
    */
   record Cut(long from, int epoch) {}
 
@@ -31,7 +32,7 @@ record Cuts(List<Cut> pending) {
     pending = List.copyOf(pending);
   }
 
-  /** Whether an object of the index is one that was cut off. */
+  /** Whether a pending truncate has removed an object that is still in the index. */
   boolean isGone(long object, int begunIn) {
     for (Cut c : pending) {
       if (object >= c.from() && begunIn < c.epoch()) {
@@ -41,10 +42,10 @@ record Cuts(List<Cut> pending) {
     return false;
   }
 
-  /** With one more, of an epoch that is newer than all. */
+  /** Adds a truncate with the newest epoch. */
   Cuts and(long from, int epoch) {
     List<Cut> all = new ArrayList<>(pending);
-    all.removeIf(c -> c.from() >= from); // this one cuts off all that they do
+    all.removeIf(c -> c.from() >= from); // the new truncate covers these
     all.add(new Cut(from, epoch));
     return new Cuts(all);
   }
@@ -57,7 +58,7 @@ record Cuts(List<Cut> pending) {
     return pending.size() >= MOST;
   }
 
-  /** The first object that may be gone. */
+  /** Returns the lowest object that may be truncated. */
   long first() {
     return pending.isEmpty() ? Long.MAX_VALUE : pending.getFirst().from();
   }

@@ -6,15 +6,15 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * Files of neighbouring inode numbers that were deleted, one bit or two bytes for each; the value
- * of a record by {@link ObjectKeys#neighbours}.
+ * The tombstones of deleted files with nearby inode numbers, at one bit or two bytes each. The
+ * record's key is {@link ObjectKeys#neighbours}.
  *
  * <pre>
  *   | format 1 (u8) | last deletion (i64, s since 1970) | each: inode % 4096 (u16) |
  *   | format 2 (u8) | last deletion (i64, s since 1970) | a bit each, lowest first |
  * </pre>
  *
- * @param lastSecond when the last of them was deleted: so long all are remembered
+ * @param lastSecond the time of the latest deletion, from which the whole record expires
  */
 record DeletedFiles(long lastSecond, BitSet inodes) {
   /** A record has half a KiB at most. */
@@ -28,7 +28,7 @@ record DeletedFiles(long lastSecond, BitSet inodes) {
     return new DeletedFiles(0, new BitSet());
   }
 
-  /** The same for all neighbours. */
+  /** Returns the first file of the record that covers the given one. */
   static FileId firstBeside(FileId file) {
     return new FileId(file.volume(), file.inode() - numberOf(file));
   }
@@ -41,7 +41,6 @@ record DeletedFiles(long lastSecond, BitSet inodes) {
     return inodes.get(numberOf(file));
   }
 
-  /** With one more. */
   DeletedFiles and(FileId file, long second) {
     BitSet more = (BitSet) inodes.clone();
     more.set(numberOf(file));

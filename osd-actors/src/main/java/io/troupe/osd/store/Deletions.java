@@ -11,19 +11,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes many files that nobody has open, as their owners would one by one: to start an entity for
- * a file costs several times what its deletion does. What takes more than one commit, since the
- * content is large or on its way to another OSD, is finished by an entity.
+ * Deletes many unopened files without starting their entities, which would cost several times as
+ * much as the deletion. Large or migrating files need more than one commit, and are finished by an
+ * entity.
  *
- * @param background gives blocks back, which may wait for the disk
+ * @param background frees the blocks, which may wait for the disk
  */
 record Deletions(ObjectStore store, Executor background) {
   private static final Logger LOG = LoggerFactory.getLogger(Deletions.class);
 
   /**
-   * Begins; waits for the disk to read what the files have.
+   * Starts the deletions. Blocks while it reads the files' records.
    *
-   * @return those of which nothing is left
+   * @return the files that were deleted completely
    */
   CompletionStage<List<FileId>> of(List<FileId> files) {
     CompletionStage<List<FileId>> deleted = CompletableFuture.completedFuture(new ArrayList<>());
@@ -53,14 +53,15 @@ record Deletions(ObjectStore store, Executor background) {
             (done, failure) -> ended(objects, failure == null), new EvenWhenClosed(background));
       }
     } catch (StoreFailure e) {
-      LOG.debug("file={} event=not-deleted cause={}", file, e.getMessage()); // its entity tells
+      // the file's entity will report the error
+      LOG.debug("file={} event=not-deleted cause={}", file, e.getMessage());
     } finally {
       left.ifPresent(FileObjects::leave);
     }
     return CompletableFuture.completedFuture(false);
   }
 
-  /** Nothing was written, so that nothing is lost where the commit has failed. */
+  /** A failed commit loses nothing here, because nothing was written. */
   private static boolean ended(FileObjects objects, boolean isCommitted) {
     try {
       if (isCommitted) {

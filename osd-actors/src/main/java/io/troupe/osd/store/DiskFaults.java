@@ -9,22 +9,19 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Tells operators what is wrong with a disk: one line for each place, and another one after an
- * hour, however many requests come by it. Thread-safe.
- */
+/** Logs disk faults, at most once an hour for each location. Thread-safe. */
 final class DiskFaults {
   private static final Logger LOG = LoggerFactory.getLogger(DiskFaults.class);
   private static final long AGAIN_SECONDS = Duration.ofHours(1).toSeconds();
 
-  /** Where more places are bad at a time, some may be told twice. */
+  /** With more bad locations than this, some may be logged twice. */
   private static final int MOST_REMEMBERED = 1000;
 
   private final String disk;
   private final LongSupplier seconds;
   private final Map<String, Long> told = new LinkedHashMap<>();
 
-  /** Is told of each damaged file, perhaps again and again. */
+  /** Receives each damaged file, possibly repeatedly. */
   private volatile Consumer<FileId> damaged = file -> {};
 
   DiskFaults(String disk, LongSupplier seconds) {
@@ -37,10 +34,10 @@ final class DiskFaults {
   }
 
   /**
-   * Something cannot be read, written or synced.
+   * Logs a failed read, write or sync.
    *
-   * @param place what is not to be told again
-   * @param cause for people, with the file
+   * @param place the key for suppressing duplicates
+   * @param cause a readable description that names the file
    */
   void tell(String place, String cause) {
     if (isNew(place)) {
@@ -49,10 +46,10 @@ final class DiskFaults {
   }
 
   /**
-   * A part of an object is not what was written.
+   * Logs a corrupt part of an object.
    *
-   * @param object which one, as in other lines
-   * @param part where it lies
+   * @param object the object's description for the log
+   * @param part the location of the damage
    */
   void tellOfDamage(FileId file, String object, String part, String cause) {
     if (isNew(object + part)) {
@@ -61,7 +58,7 @@ final class DiskFaults {
     }
   }
 
-  /** A part of an object was not what was written, and was put right by another copy. */
+  /** Logs that a corrupt part of an object was repaired from another replica. */
   void tellOfMending(String object, String part, String cause) {
     if (isNew(object + part)) {
       LOG.warn("event=mended {} {} cause=\"{}\"", object, part, cause);

@@ -3,7 +3,7 @@ package io.troupe.osd.store;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/** A thread of the store for what has to end though that is closed: then the caller does it. */
+/** Runs a task on a thread of the store, or on the caller's thread if the store is closed. */
 record EvenWhenClosed(Executor thread) implements Executor {
   @Override
   public void execute(Runnable task) {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** Where to read a range; the reading itself may be done by another thread. */
+/** A range of an object with its block map. Another thread may perform the read. */
 public record Extract(FileObjects owner, long object, int offset, int length, BlockMap map) {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
 
@@ -32,11 +32,11 @@ public record Extract(FileObjects owner, long object, int offset, int length, Bl
   }
 
   /**
-   * Where all of it lies in segments; to be asked by the owner of the file.
+   * Returns the range's locations in segments, for a redirect. Only the file's owner may call it.
    *
-   * @return absent where it begins within a block, is in many places, or something of it is
-   *     nowhere, in the index, or so new that no sync has taken it yet; also where a block has the
-   *     checksum of zeros, since a reader could not tell that a member lacks that block
+   * @return empty if the range is unaligned or too fragmented, or has a hole or a lost, inline or
+   *     unsynced block; also if a block has the checksum of zeros, since a reader could not tell
+   *     that a member lacks it
    */
   public Optional<List<Reference.Run>> places() {
     int end = Math.ceilDiv(offset + length, BLOCK);
@@ -65,7 +65,7 @@ public record Extract(FileObjects owner, long object, int offset, int length, Bl
         && !map.hasChecksumOfZeros(block);
   }
 
-  /** What a read of it is answered with, beside the bytes. */
+  /** Returns the metadata of the read's reply. */
   public Transfer answer() {
     // Truncates wait for reads.
     return new Transfer(

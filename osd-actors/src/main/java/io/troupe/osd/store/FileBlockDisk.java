@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Segments as files of a directory, {@code segment-%08d}, and notes beside them. */
+/**
+ * Stores segments as files named {@code segment-%08d} in one directory, together with small
+ * metadata files (notes).
+ */
 public final class FileBlockDisk implements BlockDisk {
   private static final String PREFIX = "segment-";
 
@@ -24,12 +27,12 @@ public final class FileBlockDisk implements BlockDisk {
     this.disk = disk;
   }
 
-  /** The directory is made where it is missing. */
+  /** Opens the directory, and creates it if it is missing. */
   public static FileBlockDisk in(Path directory) throws IOException {
     return new FileBlockDisk(directory, FileDisk.in(directory));
   }
 
-  /** Segments and notes. */
+  /** Deletes all segments and notes. */
   public void deleteAll() throws IOException {
     for (String file : disk.list()) {
       disk.delete(file);

@@ -9,13 +9,13 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Reads all copies of a file's objects, as far as they were synced, and puts right what is bad in
- * some of them. Others may read and write meanwhile. Thread-safe.
+ * Verifies all replicas of a file's synced objects, and repairs bad ones. Reads and writes may run
+ * concurrently. Thread-safe.
  */
 record FileCheck(ObjectStore store, FileId file) {
   static final long CHECKED_AT_ONCE = 16 << 20;
 
-  /** Some objects from one on; may wait for long. */
+  /** Checks one batch of objects from the given one on. May block for long. */
   ReplicaExtents from(long first) throws StoreFailure {
     Owners owners = store.owners();
     owners.enter(file);

@@ -8,11 +8,11 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Counts the files that have content here, some at a time, while the store serves: for who wants to
- * see it empty.
+ * Counts the files with data on this OSD, in steps, while the store serves. It shows the progress
+ * of a drain.
  */
 final class FileCount implements Runnable {
-  /** Some milliseconds where the index is in memory: others wait for the same thread. */
+  /** A few milliseconds if the index is cached. Other tasks share the thread. */
   private static final int AT_ONCE = 500;
 
   private static final byte[] FIRST = {};
@@ -25,16 +25,16 @@ final class FileCount implements Runnable {
   private byte[] next = FIRST;
 
   /**
-   * Counts nothing yet.
+   * Creates an idle counter.
    *
-   * @param background one task after the other
+   * @param background a serial executor
    */
   FileCount(ObjectIndex index, Executor background) {
     this.index = index;
     this.background = background;
   }
 
-  /** Counts anew, if it is not about to. */
+  /** Starts a count unless one is running. */
   void begin() {
     if (underWay.compareAndSet(false, true)) {
       found = 0;
@@ -43,17 +43,17 @@ final class FileCount implements Runnable {
     }
   }
 
-  /** What it found last counts no more. */
+  /** Discards the last result. */
   void forget() {
     last = Optional.empty();
   }
 
-  /** Empty until all were counted once. */
+  /** Returns the last result, or empty until a count has finished. */
   Optional<Long> last() {
     return last;
   }
 
-  /** The next step. */
+  /** Runs one step. */
   @Override
   public void run() {
     try {
@@ -63,7 +63,7 @@ final class FileCount implements Runnable {
       }
       last = Optional.of(found);
     } catch (StoreException | RejectedExecutionException e) {
-      last = Optional.empty(); // it closes, or who reads from it will say what is wrong
+      last = Optional.empty(); // the store is closing, or a reader will report the fault
     }
     underWay.set(false);
   }

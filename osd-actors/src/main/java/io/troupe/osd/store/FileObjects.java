@@ -20,27 +20,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file's objects on this OSD: how they are written, and made durable. What there is of them is
- * its {@link Content}. For one thread at a time, but for {@link Extract#read}: reads may run beside
- * each other, not beside a write, a truncate or a delete.
+ * Writes and commits one file's objects on this OSD; {@link Content} reads them. Not thread-safe,
+ * except that calls of {@link Extract#read} may run concurrently with each other, though not with a
+ * write, truncate or delete.
  *
- * <p>One commit at a time: {@link #sync}, {@link #truncate}, {@link #delete} and {@link #clear}
- * begin one; when its stage has completed, its owner calls {@link #committed} or {@link
- * #notCommitted}, or after any other failure, when nobody knows what is on the disk, {@link
- * #abandon}. While a sync runs, reads and writes go on, and reads while something is cleared. While
- * a truncate or a delete runs nothing does: its effect shows with {@link #committed}, and not
- * before.
+ * <p>One commit runs at a time, started by {@link #sync}, {@link #truncate}, {@link #delete} or
+ * {@link #clear}. When its stage completes, the owner calls {@link #committed}, {@link
+ * #notCommitted} after a refusal, or {@link #abandon} if the outcome is unknown. Reads and writes
+ * may run during a sync, and reads during a purge. Nothing may run during a truncate or delete,
+ * which takes effect in {@link #committed}.
  *
- * <p>A truncate or a delete is done, and durable, with one commit of bounded size, however large
- * the file. The objects that it cut off count as gone from then on ({@link Cuts}), and {@link
- * #clear} takes them out of the index, the last ones first, some at a time; after a crash it goes
- * on.
+ * <p>A truncate or delete is one durable commit of bounded size, however large the file. The
+ * removed objects then count as deleted ({@link Cuts}). {@link #clear} purges them from the index
+ * in steps, from the end, and resumes after a crash.
  */
 public final class FileObjects {
-  /** So many OSDs are remembered that had a file's content before. */
+  /** How many former owners of a file's data are recorded. */
   public static final int MAX_FORMER = FileRecord.MAX_FORMER;
 
-  /** What is to be done at the end of the commit under way. */
+  /** The commit in flight, with the state to apply when it completes. */
   private sealed interface Commit {
     /** There was nothing to do. */
     record Nothing() implements Commit {}
@@ -56,11 +54,11 @@ public final class FileObjects {
   }
 
   /**
-   * Objects that go from the index.
+   * The result of one purge step.
    *
-   * @param freed what they held
-   * @param below what lies behind has been looked through
-   * @param isLast nothing that was cut off is left
+   * @param freed the blocks of the purged objects
+   * @param below objects from this one on have been examined
+   * @param isLast no truncated object remains
    */
   private record Cleared(Runs freed, long below, boolean isLast) {}
 
@@ -74,7 +72,7 @@ public final class FileObjects {
   private final long incarnation;
   private FileRecord record;
 
-  /** Up to where {@link #clear} has come. */
+  /** The object below which {@link #clear} continues. */
   private long uncleared = Long.MAX_VALUE;
 
   private @Nullable Commit underWay;
@@ -120,28 +118,31 @@ public final class FileObjects {
   }
 
   /**
-   * What was written under the same number and not synced is still there; see {@link Incarnations}.
+   * Returns the incarnation. Unsynced writes survive while it stays the same; see {@link
+   * Incarnations}.
    */
   public long incarnation() {
     return incarnation;
   }
 
-  /** Whether clients may have writes to make again though the OSD goes on. */
+  /**
+   * Whether the file has lost writes while the OSD was running, which clients may have to replay.
+   */
   public boolean hasLostWrites() {
     return store.incarnations().hasLost(file);
   }
 
-  /** Counts the writes of all files. */
+  /** Returns the source of write sequence numbers, which all files share. */
   public Ranking ranking() {
     return store.ranking();
   }
 
-  /** What the owner before this one has noted with its last commit. */
+  /** Returns the state that the previous owner stored with its last commit. */
   public Optional<byte[]> note() {
     return noted.note().map(CommitNote::ofOwner);
   }
 
-  /** Includes writes whose commit is still to come. */
+  /** Returns the synced end, including writes whose commit is pending. */
   public SyncedEnd syncedEnd() {
     return syncedEnd;
   }
@@ -151,15 +152,15 @@ public final class FileObjects {
     syncedEnd = syncedEnd.and(ofWrite);
   }
 
-  /** Whether the index has lost no later one. */
+  /** Whether the index cannot have lost a later commit record. */
   public boolean isLastNote() {
     return noted.isLast();
   }
 
   /**
-   * With each commit of what was written this is noted, too, or neither.
+   * Stores the owner's state atomically with each commit of writes.
    *
-   * @param now asked for when a commit begins: of all that was written until then
+   * @param now called when a commit starts; its result must cover all writes so far
    */
   public void noteWithCommits(Supplier<byte[]> now) {
     noting = now;
@@ -176,23 +177,24 @@ public final class FileObjects {
     }
   }
 
-  /** No write must follow: whoever still has the file open writes for nobody. */
+  /**
+   * Whether the file is deleted. It must then not be written, even if a client still has it open.
+   */
   public boolean isDeleted() {
     return record.isDeleted();
   }
 
-  /** Whose the content is. */
   public Residence residence() {
     return record.residence();
   }
 
-  /** Who had the content before, the last one first. */
+  /** Returns the OSDs that had the data before, most recent first. */
   public List<FormerOsd> former() {
     return record.former();
   }
 
   /**
-   * Refuses who knows of a truncate that this store has lost, together with what came after it.
+   * Refuses a request that knows of a truncate which this store has lost, along with later changes.
    *
    * @throws StoreFailure EIO
    */
@@ -225,17 +227,17 @@ public final class FileObjects {
     return maps.wasRefused();
   }
 
-  /** What there is of it, synced or not. */
+  /** Returns the reader of the file's data, synced or not. */
   public Content content() {
     return content;
   }
 
-  /** See {@link FileCheck}; by any thread. */
+  /** Runs a {@link FileCheck}. Any thread may call it. */
   public ReplicaExtents check(long first) throws StoreFailure {
     return new FileCheck(store, file).from(first);
   }
 
-  /** Deletes other files of the same volume, see {@link Deletions#of}; by any thread. */
+  /** Deletes other files of the same volume; see {@link Deletions#of}. Any thread may call it. */
   public CompletionStage<List<Long>> deleteOthers(List<Long> inodes) {
     return store
         .delete(inodes.stream().map(inode -> new FileId(file.volume(), inode)).toList())
@@ -243,18 +245,18 @@ public final class FileObjects {
   }
 
   /**
-   * Opens another file of the store exclusively, until it is {@linkplain #leave left}; by any
-   * thread.
+   * Opens another file of the store exclusively, until it is {@linkplain #leave released}. Any
+   * thread may call it.
    *
-   * @return empty if that file has an owner or a commit under way
+   * @return empty if that file has an owner or a commit in flight
    */
   public Optional<FileObjects> openOther(FileId other) throws StoreFailure {
     return store.openAlone(other);
   }
 
   /**
-   * Begins a {@link #sync} to stable storage of each of these files of the store. They share one
-   * force of their segments and, as far as it has room, one commit. By the thread that owns them.
+   * Starts a {@link #sync} to stable storage of each given file. They share one force of their
+   * segments and, as far as they fit, one commit. Only their owner's thread may call it.
    */
   public List<CompletableFuture<Void>> syncTogether(List<FileObjects> files) {
     return store
@@ -274,9 +276,10 @@ public final class FileObjects {
   // ---- writing
 
   /**
-   * Writes a range; not durable before the next {@link #sync}.
+   * Writes a range, which becomes durable with the next {@link #sync}.
    *
-   * @throws StoreFailure ENOSPC, and the range is as it was; or EIO, and it holds old or new bytes
+   * @throws StoreFailure ENOSPC, which leaves the range unchanged; or EIO, which leaves old or new
+   *     bytes
    */
   public void write(long object, int offset, MemorySegment data) throws StoreFailure {
     if (data.byteSize() > 0) {
@@ -289,9 +292,7 @@ public final class FileObjects {
     }
   }
 
-  /**
-   * Lets a range read as zeros, and gives back what blocks it covers; otherwise as {@link #write}.
-   */
+  /** Zeroes a range and frees the blocks that it covers; otherwise as {@link #write}. */
   public void punch(long object, int offset, int length) throws StoreFailure {
     pin();
     try {
@@ -321,8 +322,8 @@ public final class FileObjects {
   }
 
   /**
-   * Moves the staged blocks to segments. The content stays the same, but this counts as a write: no
-   * read may run beside it, and the next {@link #sync} commits it.
+   * Moves the staged blocks to segments. The data stays the same, but this counts as a write: no
+   * read may run concurrently, and the next {@link #sync} commits it.
    */
   public void destage() {
     pin();
@@ -355,11 +356,10 @@ public final class FileObjects {
   }
 
   /**
-   * Begins to make everything written so far durable. Blocks that were written before the call are
-   * not overwritten in place any more, so that further writes may go on at once.
+   * Starts to make all writes so far durable. Their blocks are no longer overwritten in place, so
+   * further writes may run at once.
    *
-   * @param durability {@link Durability#INTERVAL} where it suffices that the end of the process
-   *     takes nothing any more
+   * @param durability {@link Durability#INTERVAL} if the data only has to survive a process crash
    */
   public CompletionStage<Void> sync(Durability durability) {
     requireNoCommit();
@@ -372,7 +372,7 @@ public final class FileObjects {
           ? store.syncer().catchUp()
           : CompletableFuture.completedFuture(null);
     }
-    // Blocks are free when no index that may be found after a loss of power refers to them.
+    // Replaced blocks may be freed only if no index that can survive a power loss references them.
     Durability possible = maps.hasReplaced() ? Durability.SYNC : durability;
     underWay = new Commit.Sync();
     IndexChange change = IndexChange.of(file, Optional.empty());
@@ -380,12 +380,12 @@ public final class FileObjects {
     if (durability != Durability.SYNC
         && change.puts().size() > Inlining.Limits.WITH_STAGING.ofSync()) {
       inlining
-          .appended(); // a stream of scattered writes that nobody syncs gains nothing from the log
+          .appended(); // scattered writes that the client does not sync gain nothing from the log
     }
     return store.syncer().submit(segments, change, false, possible);
   }
 
-  /** Adds all that was written since the last commit; returns the segments that it lies in. */
+  /** Adds all writes since the last commit, and returns the segments to force. */
   private Set<Integer> takeUnsaved(IndexChange change, FileRecord after) {
     takenBelow = store.allocations().end();
     maps.beginCommit()
@@ -404,24 +404,24 @@ public final class FileObjects {
     return CompletableFuture.completedFuture(null);
   }
 
-  /** Whether so many truncates are not cleared yet that the next one has to wait for that. */
+  /** Whether the next truncate must wait until the pending ones are purged. */
   public boolean mustClearFirst() {
     return record.cuts().areMost();
   }
 
   /**
-   * Begins to cut what lies behind an end; makes the rest durable, too. An epoch that is not newer
-   * changes nothing.
+   * Starts a truncate, which also syncs the remaining data. It has no effect unless the epoch is
+   * newer.
    *
-   * @param sizeBytes of the whole file; where a truncate makes it longer, what it was before: what
-   *     lies behind that was never part of the file
-   * @throws StoreFailure if the last block cannot be read; nothing is begun then
+   * @param sizeBytes the new size of the whole file; for an extending truncate the old size,
+   *     because data beyond it was never part of the file
+   * @throws StoreFailure if the last block cannot be read; no commit is started then
    */
   public CompletionStage<Void> truncate(int epoch, long sizeBytes, ReplicaLocation location)
       throws StoreFailure {
     requireNoCommit();
     if (epoch <= record.truncateEpoch()) {
-      return nothingToCommit(); // that cut is durable, or the epoch would not be known
+      return nothingToCommit(); // that truncate is durable, or its epoch would not be known
     }
     if (writer.damage().isPresent()) {
       underWay = new Commit.Nothing();
@@ -461,8 +461,8 @@ public final class FileObjects {
   }
 
   /**
-   * Begins to remove everything. Nothing is taken of the file from then on: that is remembered for
-   * {@link ObjectStore#DELETION_KNOWN}.
+   * Starts to delete the file. A tombstone then rejects writes for {@link
+   * ObjectStore#DELETION_KNOWN}.
    */
   public CompletionStage<Void> delete() throws StoreFailure {
     requireNoCommit();
@@ -473,11 +473,11 @@ public final class FileObjects {
   }
 
   /**
-   * The commit that a truncate or a delete consists of.
+   * Starts the commit of a truncate or delete.
    *
-   * @param lastObject those behind it go
-   * @param changed objects that the index does not know as they are
-   * @param freed blocks that they do not hold any more
+   * @param lastObject the last object to keep
+   * @param changed the objects that differ from the index
+   * @param freed the blocks that these objects no longer use
    */
   private CompletionStage<Void> cut(
       FileRecord after, long lastObject, Map<Long, BlockMap> changed, Runs freed)
@@ -501,14 +501,14 @@ public final class FileObjects {
         });
     note(change, last);
     underWay = new Commit.Cut(cleared, last);
-    // Where nothing was it suffices that late writes are refused sooner or later.
+    // The tombstone of a file without data need not be durable at once.
     boolean isIdle = last.isDeleted() && change.deletes().isEmpty() && freed.isEmpty();
     return store
         .syncer()
         .submit(segments, change, true, isIdle ? Durability.INTERVAL : Durability.SYNC);
   }
 
-  /** Takes some of the objects that were cut off out of the index. */
+  /** Adds the deletion of one batch of truncated objects to a change. */
   private Cleared look(
       FileRecord cutting, long below, Set<Long> unsaved, IndexChange change, Runs freed)
       throws StoreFailure {
@@ -524,14 +524,14 @@ public final class FileObjects {
     return new Cleared(freed, isLast ? below : found.getLast().object(), isLast);
   }
 
-  /** Whether objects that were cut off are still in the index. */
+  /** Whether truncated or deleted objects are still in the index. */
   public boolean isToBeCleared() {
     return !record.cuts().areNone();
   }
 
   /**
-   * Begins to take some objects out of the index that were cut off. The last step makes durable,
-   * too, what was written in their place: their like would come back with a crash.
+   * Starts to purge one batch of truncated objects. The last step also commits the objects that
+   * replace truncated ones, or a crash would bring the old ones back.
    */
   public CompletionStage<Void> clear() throws StoreFailure {
     requireNoCommit();
@@ -552,15 +552,15 @@ public final class FileObjects {
   }
 
   /**
-   * Whether the deletion is about to be forgotten, though somebody still asks for the file; {@link
-   * #rememberDeletion} then.
+   * Whether the tombstone is half expired. If the file is still accessed, call {@link
+   * #rememberDeletion}.
    */
   public boolean isDeletionOld() {
     return record.deletedAt().orElse(Long.MAX_VALUE)
         < store.now() - ObjectStore.DELETION_KNOWN.toSeconds() / 2;
   }
 
-  /** Begins to let the deletion count from now on. */
+  /** Starts a commit that renews the tombstone. */
   public CompletionStage<Void> rememberDeletion() {
     requireNoCommit();
     FileRecord again = record.deletionSeen(store.now());
@@ -569,14 +569,14 @@ public final class FileObjects {
     return store.syncer().submit(Set.of(), change, true, Durability.INTERVAL);
   }
 
-  // ---- moves from one OSD to another
+  // ---- migration
 
-  /** Begins to note whose the content is, and leaves that as it is; for the disk. */
+  /** Starts a synced commit of the migration state, which leaves the data unchanged. */
   public CompletionStage<Void> reside(Residence next) {
     return reside(next, record.former());
   }
 
-  /** The same of content that others had before: at most {@link #MAX_FORMER}. */
+  /** Commits the migration state with at most {@link #MAX_FORMER} former owners. */
   public CompletionStage<Void> reside(Residence next, List<FormerOsd> former) {
     requireNoCommit();
     FileRecord after = record.residing(next, former);
@@ -586,8 +586,8 @@ public final class FileObjects {
   }
 
   /**
-   * Begins to leave the content to another OSD, which has all of it: with this commit that one
-   * serves, and nothing is left here.
+   * Starts the commit that passes ownership to the target, which has all data, and removes the data
+   * here.
    */
   public CompletionStage<Void> leaveTo(Residence.Gone where) throws StoreFailure {
     requireNoCommit();
@@ -597,12 +597,15 @@ public final class FileObjects {
     return cut(record.gone(where), -1, new HashMap<>(maps.dirty()), maps.replacedBlocks());
   }
 
-  /** Whether there is anything, synced or not, or left to be cleared. */
+  /** Whether the file has any object, including unsynced and unpurged ones. */
   public boolean hasObjects() throws StoreFailure {
     return isDirty() || !store.index().last(file, 0, Long.MAX_VALUE, 1).isEmpty();
   }
 
-  /** Begins to take a copy in, where {@linkplain #hasObjects nothing} is. */
+  /**
+   * Starts the commit that makes this OSD a migration's target. The file must have no {@linkplain
+   * #hasObjects objects}.
+   */
   public CompletionStage<Void> receive(Residence.Comes from, int truncateEpoch)
       throws StoreFailure {
     requireNoCommit();
@@ -625,7 +628,7 @@ public final class FileObjects {
     return c;
   }
 
-  /** The commit under way is done. */
+  /** Applies the commit in flight after it has succeeded. */
   public void committed() {
     switch (ended()) {
       case Commit.Nothing() -> {}
@@ -664,7 +667,7 @@ public final class FileObjects {
     inlining.committed();
   }
 
-  /** The index has refused the commit under way: it has changed nothing, and can be tried again. */
+  /** Handles a commit that the index has refused. Nothing has changed, and it can be retried. */
   public void notCommitted() {
     switch (ended()) {
       case Commit.Nothing n -> {}
@@ -682,9 +685,9 @@ public final class FileObjects {
   }
 
   /**
-   * What was not synced is given up: who wrote it learns of that by the next incarnation. This
-   * object is not to be used any more. The space is free after the next start: it is not known
-   * which of it the index refers to.
+   * Drops the unsynced data; the next incarnation tells writers so. This instance must not be used
+   * afterwards. The blocks are freed at the next start, because it is unknown which of them the
+   * index references.
    */
   public void abandon() {
     maps.abandon();
@@ -693,8 +696,8 @@ public final class FileObjects {
   }
 
   /**
-   * The owner is done with it. What is unsaved then is {@linkplain #abandon abandoned}, or a later
-   * start would take it for durable.
+   * Releases the file. Uncommitted changes are {@linkplain #abandon abandoned}, or a later start
+   * would regard them as durable.
    */
   public void leave() {
     if (!left) {

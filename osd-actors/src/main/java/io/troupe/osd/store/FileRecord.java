@@ -10,32 +10,32 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * What the index knows of a file beside its objects. There is none of a file that was never
- * truncated nor deleted.
+ * A file's record in the object index. A file that was never truncated, deleted or migrated has
+ * none.
  *
  * <pre>
- *   | format 1 (u8) | truncate epoch (i32) |
- *   | format 2 (u8) | truncate epoch (i32) | deleted at (i64, s since 1970, or -1) | whole from (i64, or -1) |
- *   |                 cuts (u8) | each: first object (i64) | epoch (i32) |
+ * | format 1 (u8) | truncate epoch (i32) |
+ * | format 2 (u8) | truncate epoch (i32) | deleted at (i64, s since 1970, or -1) |
+ *   | intact from (i64, or -1) | truncates (u8) | each: first object (i64) | epoch (i32) |
  * </pre>
  *
- * Format 1 is written where nothing else is to be said. Format 3 is format 2 of a file that misses
- * truncates. Formats 6 and 7 are 2 and 3 of one that may miss some. Formats 4, 5, 8 and 9 are those
- * with a {@link Residence} at the end, and then
+ * <p>Format 1 is used if all other fields have their defaults. Format 3 is format 2 for a file that
+ * misses truncates. Formats 6 and 7 are 2 and 3 for a file that may miss some. Formats 4, 5, 8 and
+ * 9 append a {@link Residence}, followed by:
  *
  * <pre>
- *   | former OSDs (u8) | each: uuid (16) | incarnation (i64) | boot (i64) |
+ * | former OSDs (u8) | each: uuid (16) | incarnation (i64) | boot (i64) |
  * </pre>
  *
- * @param deletedAt when; of a deleted file nothing is taken any more
- * @param wholeFrom the first object from which on no object is missing that the index does not
- *     have, whatever it {@linkplain Losses had lost} when this was written
- * @param missesTruncates others carried truncates out before this epoch of which nothing is known:
- *     objects that were not written since may have been cut
- * @param mayMissTruncates others may have carried truncates out behind this epoch: who knows of one
- *     is refused
- * @param residence whose the content is
- * @param former who had the content before this OSD, the last one first
+ * @param deletedAt the time of the deletion; a deleted file accepts no writes
+ * @param wholeFrom from this object on the index is complete, despite any {@linkplain Losses
+ *     losses} before this record was written
+ * @param missesTruncates unknown truncates happened before this epoch, so objects that were not
+ *     written since may be stale
+ * @param mayMissTruncates truncates after this epoch may have been lost, so requests with a newer
+ *     epoch are refused
+ * @param residence the migration state
+ * @param former the OSDs that had the data before this one, most recent first
  */
 record FileRecord(
     int truncateEpoch,
@@ -46,7 +46,7 @@ record FileRecord(
     boolean mayMissTruncates,
     Residence residence,
     List<FormerOsd> former) {
-  /** A client may have written to the first of more, and not synced that since. */
+  /** A client may still have unsynced writes from several migrations ago. */
   static final int MAX_FORMER = 8;
 
   static final FileRecord NEW =
@@ -63,7 +63,7 @@ record FileRecord(
   private static final byte FORMAT = 1;
   private static final byte LONG_FORMAT = 2;
 
-  /** Added to that, each or not. */
+  /** Flags that are added to the long format's number. */
   private static final int MISSES = 1;
 
   private static final int WITH_RESIDENCE = 2;
@@ -73,7 +73,7 @@ record FileRecord(
   private static final int CUT_BYTES = 12;
   private static final int FORMER_BYTES = 32;
 
-  /** Who truncates knows of all that went before. */
+  /** Adds a truncate. Its epoch is the newest, so no later truncate can be missing. */
   FileRecord truncated(int epoch, long fromObject) {
     return new FileRecord(
         epoch,
@@ -86,7 +86,7 @@ record FileRecord(
         former);
   }
 
-  /** An earlier deletion stays when it was. */
+  /** Marks the file as deleted, and keeps the time of an earlier deletion. */
   FileRecord deleted(long second) {
     return new FileRecord(
         truncateEpoch,
@@ -99,7 +99,7 @@ record FileRecord(
         List.of());
   }
 
-  /** Another OSD has the content, and nothing of it stays here. */
+  /** Records that another OSD owns the data, and removes it here. */
   FileRecord gone(Residence.Gone where) {
     return new FileRecord(
         truncateEpoch,
@@ -112,7 +112,7 @@ record FileRecord(
         former);
   }
 
-  /** Of a file of which nothing is here yet. */
+  /** Returns the record of a migration's target that has no data yet. */
   static FileRecord coming(Residence.Comes from, int epoch) {
     return new FileRecord(
         epoch,
@@ -129,7 +129,6 @@ record FileRecord(
     return residing(where, former);
   }
 
-  /** The same of content that others had before. */
   FileRecord residing(Residence where, List<FormerOsd> before) {
     return new FileRecord(
         truncateEpoch,
@@ -142,12 +141,12 @@ record FileRecord(
         List.copyOf(before));
   }
 
-  /** Of one that has nothing in the index any more. */
+  /** Returns the record of a deleted file that has only a compacted tombstone. */
   static FileRecord deletedLongAgo(long second) {
     return NEW.deletionSeen(second);
   }
 
-  /** Nothing that was cut off is in the index any more. */
+  /** Records that all truncated objects are purged. */
   FileRecord cleared() {
     return new FileRecord(
         truncateEpoch,
@@ -201,13 +200,16 @@ record FileRecord(
         truncateEpoch, cuts, deletedAt, wholeFrom, true, mayMissTruncates, residence, former);
   }
 
-  /** The index has lost something, perhaps truncates. */
+  /** Records whether the index may have lost truncates. */
   FileRecord mayMissTruncates(boolean may) {
     return new FileRecord(
         truncateEpoch, cuts, deletedAt, wholeFrom, missesTruncates, may, residence, former);
   }
 
-  /** Objects say when they began: a truncate that is over may come back with an older record. */
+  /**
+   * Whether objects store their creation epoch. A finished truncate may reappear with an older
+   * record.
+   */
   boolean countsEpochs() {
     return truncateEpoch > 0;
   }
@@ -216,7 +218,7 @@ record FileRecord(
     return deletedAt.isPresent();
   }
 
-  /** Whether it says more than what the objects are: it has to outlive them. */
+  /** Whether a purge or a migration is pending, so that the record must outlive the objects. */
   boolean isToBeKept() {
     return !cuts.areNone() || residence.isUnderWay();
   }

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What follows for objects from what a repair gave up of the index. A file's record is there twice
- * while it matters for what is in the index: only without both it is unknown what was cut off.
- * Inline blocks that are missing are noticed by themselves.
+ * Derives the affected objects from the parts of the index that an LSM repair discarded. A file's
+ * record is stored twice while truncates are pending, so these are unknown only if both copies are
+ * lost. Missing inline blocks are detected when they are read.
  */
 final class GivenUp {
   private GivenUp() {}
@@ -18,7 +18,7 @@ final class GivenUp {
   static List<Lineage.Lost> objects(List<Loss> given) {
     List<Lineage.Lost> lost = new ArrayList<>();
     for (Loss l : given) {
-      if (l.index() < 0) { // as batches of the log, which had both records of a truncate
+      if (l.index() < 0) { // such as log batches, which held both records of a truncate
         lost.add(lost(l.from(), l.through(), Kind.ROLLED_BACK, l.file()));
       } else if (l.indexName().equals("osd.object")) {
         lost.add(lost(l.from(), l.through(), Kind.OLDER, l.file()));
@@ -50,7 +50,7 @@ final class GivenUp {
         "a repair of the object index gave up " + file);
   }
 
-  /** The later start of two; none is the start of all keys. */
+  /** An empty bound stands for the start of all keys. */
   private static Optional<byte[]> last(Optional<byte[]> one, Optional<byte[]> other) {
     if (one.isEmpty() || other.isEmpty()) {
       return one.or(() -> other);
@@ -58,7 +58,7 @@ final class GivenUp {
     return Arrays.compareUnsigned(one.get(), other.get()) < 0 ? other : one;
   }
 
-  /** The earlier end of two; none is the end of all keys. */
+  /** An empty bound stands for the end of all keys. */
   private static Optional<byte[]> first(Optional<byte[]> one, Optional<byte[]> other) {
     if (one.isEmpty() || other.isEmpty()) {
       return one.or(() -> other);

@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Tells whether bytes that were acknowledged but not synced are still there. All files begin with
- * the number of this start of the store, which is that of the start before where nothing was lost
- * in between; a file that lost something, for one because a sync failed, gets another. Who wrote
- * under one number and syncs under another has lost something, or may have. Thread-safe.
+ * Tracks each file's incarnation, which shows whether acknowledged but unsynced data still exists.
+ * All files start with the store's incarnation, which survives a restart if nothing was lost. A
+ * file that loses data, for example in a failed sync, gets a new one. A client that writes and
+ * syncs under different incarnations may have lost data. Thread-safe.
  */
 final class Incarnations {
   private final int maxRemembered;
@@ -19,18 +19,23 @@ final class Incarnations {
   private long losses;
 
   /**
-   * @param maxRemembered files; where more lose something, all files get another number
+   * Creates a tracker.
+   *
+   * @param maxRemembered if more files than this lose data, all files get a new incarnation
    */
   Incarnations(int maxRemembered) {
     this.maxRemembered = maxRemembered;
   }
 
-  /** The start before this one lost nothing: its number goes on. Before any file is opened. */
+  /**
+   * Continues the incarnation of a previous run that lost nothing. Call it before any file is
+   * opened.
+   */
   synchronized void resume(long before) {
     ofThisStart = before;
   }
 
-  /** The number of all files, unless one of them has lost something. */
+  /** Returns the incarnation of all files, or empty if any file has lost data. */
   synchronized OptionalLong ofAll() {
     return losses == 0 ? OptionalLong.of(ofThisStart) : OptionalLong.empty();
   }

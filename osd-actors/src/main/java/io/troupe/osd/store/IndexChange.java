@@ -9,15 +9,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Changes of one file's index records, made together.
+ * An atomic update of one file's index records.
  *
- * @param record of the file, if it changes
- * @param endsCuts whether the record was {@linkplain FileRecord#isToBeKept to be kept} and is not
- *     any more
+ * @param record the file's record, if it changes
+ * @param endsCuts whether the record had {@linkplain FileRecord#isToBeKept pending work} and no
+ *     longer has
  * @param puts encoded block maps by object
  * @param inlinePuts records of {@link InlineBlocks} by object
- * @param deletes objects whose block maps go
- * @param inlineDeletes objects whose inline blocks go
+ * @param deletes objects whose block maps are deleted
+ * @param inlineDeletes objects whose inline records are deleted
  * @param staged records of single inline blocks
  */
 record IndexChange(
@@ -36,7 +36,7 @@ record IndexChange(
    */
   record StagedBlock(long object, int block, Optional<byte[]> value) {}
 
-  /** What a record costs beside its value, about. */
+  /** The approximate size of a record without its value. */
   private static final long OVERHEAD_BYTES = 64;
 
   static IndexChange of(FileId file, Optional<FileRecord> record) {
@@ -52,9 +52,10 @@ record IndexChange(
   }
 
   /**
-   * An object is as this map says.
+   * Stores an object's map.
    *
-   * @param withEpoch whether objects that were cut off before are told apart by when they began
+   * @param withEpoch whether to store the creation epoch, which distinguishes it from truncated
+   *     objects
    */
   void put(long object, BlockMap map, boolean withEpoch) {
     puts.put(object, map.encode(withEpoch));
@@ -74,7 +75,7 @@ record IndexChange(
     }
   }
 
-  /** An object goes of which that was known. */
+  /** Deletes an object and the inline records that its map names. */
   void delete(long object, BlockMap map) {
     deletes.add(object);
     map.stagedRecords().stream()
@@ -89,7 +90,7 @@ record IndexChange(
     return record.filter(r -> r.residence().isNeeded()).isPresent();
   }
 
-  /** The same changes, and one of the file's record. */
+  /** Returns this update with a change of the file's record added. */
   IndexChange with(FileRecord before, FileRecord after) {
     boolean ends = !after.isToBeKept() && before.isToBeKept();
     return new IndexChange(

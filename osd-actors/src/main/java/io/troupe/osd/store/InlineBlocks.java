@@ -5,14 +5,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The bytes of an object's blocks that lie in the index and not in a segment; the value of a record
- * beside that of the block map, which tells which blocks these are and has their checksums.
+ * Encodes the blocks of an object that are stored in the index instead of a segment. They have
+ * their own record; the block map lists them and has their checksums.
  *
  * <pre>
  *   | format (u8) | each: block (u16) | length (u16) | bytes |
  * </pre>
  *
- * A block is stored without the zeros at its end.
+ * <p>Trailing zeros of a block are not stored.
  */
 final class InlineBlocks {
   private static final byte FORMAT = 1;
@@ -20,7 +20,6 @@ final class InlineBlocks {
 
   private InlineBlocks() {}
 
-  /** The start of a block, as far as it has other bytes than zeros. */
   static byte[] withoutZerosAtEnd(byte[] bytes, int length) {
     int n = length;
     while (n > 0 && bytes[n - 1] == 0) {

@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 
 /**
  * Decides which writes of one file go into the index instead of a segment, so that one sync of the
- * log makes them durable. For one thread at a time.
+ * log makes them durable. Not thread-safe.
  *
  * <p>The few inline blocks of an object share one record, which each of its syncs rewrites. If
  * staging is on, an object may have more. It is then <em>staged</em>: each block has a record of
@@ -59,7 +59,7 @@ final class Inlining {
       limits = current;
     }
 
-    /** Several threads may find the same room: each takes the blocks of one write at most. */
+    /** Checks without reserving, so each concurrent thread may exceed the budget by one write. */
     boolean hasRoomFor(int blocks) {
       return held.get() + blocks <= maxBlocks;
     }
@@ -174,7 +174,7 @@ final class Inlining {
     return map.isInline(block) && map.isFresh(block);
   }
 
-  /** Blocks become inline that were not, or were synced. */
+  /** Counts new unsynced inline blocks. */
   void added(int blocks) {
     unsynced += blocks;
     budget.held.addAndGet(blocks);
@@ -208,7 +208,7 @@ final class Inlining {
     committing = 0;
   }
 
-  /** Nothing of it is kept in memory any more. */
+  /** Releases the budget of all unsynced blocks. */
   void forget() {
     budget.held.addAndGet(-(unsynced + committing));
     unsynced = 0;

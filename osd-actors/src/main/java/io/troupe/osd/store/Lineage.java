@@ -21,10 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * That the index and the segments belong together. Both know the same uuid and generation; the
- * index is always the first to have the next one. An index that is new, or has not got so far, has
- * lost something: that is noted in it, before anything is served, and stays so ({@link Losses}).
- * Thread-safe.
+ * Verifies that the index and the segments belong together. Both store the same UUID and
+ * generation, and the index always advances first. A new or outdated index has lost data, which is
+ * recorded in it permanently before the store serves ({@link Losses}). Thread-safe.
  *
  * <pre>
  *   store: | format (u8) | uuid (16) | replaced uuid (16) | generation (i64) | next segment (i32) |
@@ -38,21 +37,24 @@ final class Lineage {
   private static final byte FORMAT = 1;
   private static final UUID NOBODY = new UUID(0, 0);
 
-  /** Numbers of segments that are taken at a time: of those that go missing none comes again. */
+  /**
+   * Segment numbers are reserved in batches of this size, so that the number of a missing segment
+   * is never reused.
+   */
   private static final int SEGMENTS_AHEAD = 1024;
 
   /**
-   * Inode numbers that are marked at a time, since that costs some syncs: twice as many each time,
-   * within these, until the marks {@linkplain #settle settle}. An index that is lost in a crash
-   * takes so many new files with it.
+   * Bounds of the inode numbers reserved at a time, since each reservation costs several syncs. The
+   * batch doubles until the marks are {@linkplain #settle trimmed}. If a crash loses the index,
+   * that many future files count as affected.
    */
   private static final int LEAST_AHEAD = 64;
 
   private static final int MOST_AHEAD = 4096;
 
   /**
-   * So many stay marked: who makes a file now and then would else wait for those syncs each time,
-   * 20 ms on a busy disk.
+   * This many inodes stay reserved, or each occasional create would wait for those syncs: 20 ms on
+   * a busy disk.
    */
   static final int SETTLED_AHEAD = 16;
 
@@ -60,7 +62,7 @@ final class Lineage {
   private final BlockDisk disk;
   private final Index own;
 
-  /** Its owner may wait for a commit. */
+  /** May be held while waiting for a commit. */
   private final ReentrantLock lock = new ReentrantLock();
 
   private UUID store = NOBODY;
@@ -68,16 +70,16 @@ final class Lineage {
   private long generation;
   private volatile int nextSegment;
 
-  /** What the witness says. */
+  /** The marks in the superblock. */
   private Marks marked = new Marks();
 
-  /** Files that there are: what a stop in order leaves. */
+  /** The highest inodes actually opened, which a clean shutdown stores. */
   private Marks exact = new Marks();
 
   private int ahead = LEAST_AHEAD;
   private boolean hasJustLost;
 
-  /** An index of an earlier version is yet to be looked through for files. */
+  /** Whether the index is from an older release and has yet to be scanned for its inodes. */
   private volatile boolean countsFiles;
 
   private Lineage(Records records, BlockDisk disk) {
@@ -87,10 +89,10 @@ final class Lineage {
   }
 
   /**
-   * Looks at what is there, and draws the consequences.
+   * Compares the index with the segments, and records any loss.
    *
-   * @param found losses that the index was told of by others; noted when this returns
-   * @throws IOException if index and segments cannot be used together
+   * @param found losses that a repair has reported; recorded when this returns
+   * @throws IOException if the index and the segments cannot be used together
    */
   static Lineage establish(Records records, BlockDisk disk, List<Lost> found) throws IOException {
     Lineage l = new Lineage(records, disk);
@@ -103,11 +105,11 @@ final class Lineage {
   }
 
   /**
-   * Keys of objects that a repair gave up.
+   * A range of object keys that a repair has discarded.
    *
-   * @param from the first, or empty
-   * @param through the last, or empty
-   * @param kind what it means for those that are there
+   * @param from the first key, or empty
+   * @param through the last key, or empty
+   * @param kind the effect on the remaining records
    */
   record Lost(byte[] from, byte[] through, Loss.Kind kind, String cause) {}
 
@@ -124,7 +126,8 @@ final class Lineage {
       store = UUID.randomUUID();
       if (witness.isPresent()) {
         replaced = witness.get().store();
-        generation = witness.get().generation(); // the replaced one is behind, if it comes back
+        // makes the replaced index outdated, should it return
+        generation = witness.get().generation();
         losses.add(
             Loss.ofAll(
                 Loss.Kind.RIGHT, behind, witness.get().marks(), "the object index is a new one"));
@@ -137,7 +140,7 @@ final class Lineage {
     } else if (witness.isPresent()) {
       compare(witness.get(), behind, losses);
     } else {
-      countsFiles = true; // the first start over an earlier version's index ended before it had
+      countsFiles = true; // the first start on an older release's index ended before its scan
     }
     witness.ifPresent(w -> marked = w.marks());
     exact = marked.copy();
@@ -157,8 +160,8 @@ final class Lineage {
   }
 
   /**
-   * Files that there may have been, by an index without a witness that has lost something: those
-   * that it knows, those at the ends of what it lost, and where no end is known some behind them.
+   * Estimates the inodes of an incomplete index without a superblock: those that it has, those at
+   * the bounds of the lost ranges, and a margin if a range is unbounded.
    */
   private Marks marksWithout(List<Lost> found) {
     Marks marks = ObjectIndex.files(records);
@@ -198,7 +201,10 @@ final class Lineage {
     generation = Math.max(generation, w.generation());
   }
 
-  /** Nobody knows what files there were, so that no new one could be told from one that is lost. */
+  /**
+   * Refuses segments with data, because without inode marks a new file cannot be told from a lost
+   * one.
+   */
   private void requireNoContent(List<Integer> segments) throws IOException {
     for (int id : segments) {
       if (hasContent(id)) {
@@ -240,9 +246,9 @@ final class Lineage {
   }
 
   /**
-   * Durable on return.
+   * Durably commits the next generation and the given losses.
    *
-   * @throws IOException if it is another node's to serve by now
+   * @throws IOException if another node has become master
    */
   private void next(List<Loss> losses) throws IOException {
     generation++;
@@ -256,9 +262,9 @@ final class Lineage {
       batch.put(own, lossKey(number++), loss.encode());
       LOG.error("objects={} event=index-incomplete cause=\"{}\"", disk.name(), loss.cause());
     }
-    try { // on a full disk, too: it replaces its like
+    try { // allowed on a full disk, since it replaces a record
       var done = records.commit(batch.reclaiming(), Durability.SYNC).toCompletableFuture();
-      CarryingThread.beforeWaiting(); // the commit may have been left to this very thread
+      CarryingThread.beforeWaiting(); // the commit may be queued on this thread
       done.join();
     } catch (CompletionException e) {
       switch (e.getCause()) {
@@ -283,7 +289,7 @@ final class Lineage {
     return all;
   }
 
-  /** What the index has lost, now and earlier. */
+  /** Returns all recorded losses of the index. */
   Losses losses() {
     return lossesIn(records);
   }
@@ -293,7 +299,7 @@ final class Lineage {
     return all.isEmpty() ? Losses.NONE : new Losses(all);
   }
 
-  /** Whether the index was noticed to have lost something since it was last in use. */
+  /** Whether this start has detected a new loss. */
   boolean hasJustLost() {
     return hasJustLost;
   }
@@ -303,7 +309,10 @@ final class Lineage {
     return nextSegment;
   }
 
-  /** What the thread carries may be what the owner waits for. */
+  /**
+   * Hands off this thread's inline tasks before blocking, because the lock's holder may wait for
+   * them.
+   */
   private void lock() {
     if (!lock.tryLock()) {
       CarryingThread.beforeWaiting();
@@ -311,19 +320,22 @@ final class Lineage {
     }
   }
 
-  /** Whether {@link #begins} is to be told soon, by somebody for whom nobody waits. */
+  /**
+   * Whether more segment numbers should be reserved in the background, so that {@link #begins} need
+   * not wait.
+   */
   boolean isNearEnd(int segment) {
     return segment >= nextSegment + SEGMENTS_AHEAD / 2;
   }
 
-  /** To be told before a segment of that number is begun; may wait for the disk. */
+  /** Must be called before a segment is created. May wait for the disk. */
   void begins(int segment) throws IOException {
     if (segment >= nextSegment + SEGMENTS_AHEAD) {
       reserve(segment);
     }
   }
 
-  /** Lets segments from a number on be begun without waiting. */
+  /** Reserves a batch of segment numbers from the given one on. */
   void reserve(int segment) throws IOException {
     lock();
     int before = nextSegment;
@@ -343,9 +355,9 @@ final class Lineage {
   }
 
   /**
-   * To be told before anything of a file is written: may wait for the disk, once in a while.
+   * Must be called before a file is written. Occasionally waits for the disk.
    *
-   * @throws StoreFailure if that cannot be remembered
+   * @throws StoreFailure if the inode cannot be recorded
    */
   void opens(FileId file) throws StoreFailure {
     lock();
@@ -378,7 +390,7 @@ final class Lineage {
     marked = marks;
   }
 
-  /** To be called now and then: marks hardly more files than there are. */
+  /** Lowers the marks to just above the inodes in use. Call it periodically. */
   void settle() throws IOException {
     lock();
     try {
@@ -392,7 +404,7 @@ final class Lineage {
     }
   }
 
-  /** All files that an index of an earlier version knows. */
+  /** Records the inodes found in the index of an older release. */
   void counted(Marks files) throws IOException {
     lock();
     try {
@@ -410,7 +422,7 @@ final class Lineage {
     return countsFiles;
   }
 
-  /** Nothing is opened any more. */
+  /** Stores the exact marks, once no more files are opened. */
   void stops() throws IOException {
     lock();
     try {

@@ -6,34 +6,33 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Something that the object index once knew and does not know any more; a record of the index
- * itself.
+ * Records, in the object index itself, that the index has lost entries.
  *
  * <pre>
  *   | format (u8) | kind (u8) | segments (i32) | from: length (u16), key | through: length (u16), key | marks | cause, UTF-8 |
  * </pre>
  *
- * @param from the first key of an object that may be concerned; empty for all
- * @param through the last one; empty for all
- * @param kind what it means for records that are there
- * @param segments those with lower numbers may hold what was lost: they stay
- * @param marks files that were there before
- * @param cause for people
+ * @param from the first object key that may be affected; empty for no bound
+ * @param through the last such key; empty for no bound
+ * @param kind the effect on the remaining records
+ * @param segments segments with lower numbers may hold the lost data, and are kept
+ * @param marks the inodes that existed before the loss
+ * @param cause a readable description
  */
 record Loss(byte[] from, byte[] through, Kind kind, int segments, Marks marks, String cause) {
   private static final byte FORMAT = 1;
 
-  /** What the records may be that are still there. */
+  /** How far the remaining records can be trusted. */
   enum Kind {
-    /** As good as they were. */
+    /** The remaining records are correct. */
     RIGHT(0),
-    /** Older than others that were lost. */
+    /** The remaining records may be stale versions of lost ones. */
     OLDER(1),
-    /** Of files that were truncated elsewhere meanwhile. */
+    /** The records may miss truncates that happened while another index was in use. */
     NOT_TRUNCATED(2),
-    /** All as they were at an earlier time: both of these. */
+    /** The index was rolled back, so records may be stale and miss truncates. */
     ROLLED_BACK(3),
-    /** As good as they were, but for truncates; nothing else is missing. */
+    /** Only truncates may be missing. */
     CUTS(4);
 
     private final byte code;
@@ -64,7 +63,7 @@ record Loss(byte[] from, byte[] through, Kind kind, int segments, Marks marks, S
     }
   }
 
-  /** Of all objects. */
+  /** Returns a loss that affects all objects. */
   static Loss ofAll(Kind kind, int segments, Marks marks, String cause) {
     return new Loss(new byte[0], new byte[0], kind, segments, marks, cause);
   }
@@ -73,7 +72,7 @@ record Loss(byte[] from, byte[] through, Kind kind, int segments, Marks marks, S
     return concerns(file, object, object);
   }
 
-  /** Any of its objects. */
+  /** Whether any object of the file may be affected. */
   boolean concerns(FileId file) {
     return concerns(file, 0, Long.MAX_VALUE);
   }

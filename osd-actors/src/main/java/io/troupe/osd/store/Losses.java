@@ -6,18 +6,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the index is known to have lost. Of a file from before that, an object without a record is
- * no hole: it may have been there. Where records may be older than what was lost, their holes and
- * what they hold themselves are not to be trusted either; blocks in segments are given back when
- * they are replaced, and do not pass for newer ones. What was written since is as good as ever.
+ * All known losses of the index. In a file that predates a loss, an object without a record may be
+ * lost rather than a hole. If records may be stale, their holes and inline data are not trusted
+ * either. Their segment blocks are, because replaced blocks are freed and then fail verification.
+ * Data written since a loss is unaffected.
  */
 record Losses(List<Noted> all) {
   static final Losses NONE = new Losses(List.of());
 
   /**
-   * A loss.
+   * A recorded loss.
    *
-   * @param sequence of the commit that noted it
+   * @param sequence the sequence number of the commit that recorded it
    */
   record Noted(Loss loss, long sequence) {}
 
@@ -29,24 +29,24 @@ record Losses(List<Noted> all) {
     return all.isEmpty();
   }
 
-  /** Whether what was committed with that number knows of all of them. */
+  /** Whether all losses were recorded before the given commit. */
   boolean areBefore(long sequence) {
     return all.stream().allMatch(n -> n.sequence() < sequence);
   }
 
-  /** Segments with lower numbers stay as they are. */
+  /** Returns the number below which all segments must be kept whole. */
   int segments() {
     return all.stream().mapToInt(n -> n.loss().segments()).max().orElse(0);
   }
 
-  /** Notes in a file's record from which object on nothing can be missing after a truncate. */
+  /** Records that, after a truncate, no object from the given one on can be missing. */
   FileRecord truncated(FileRecord record, long from) {
     return areNone()
         ? record
         : record.wholeFrom(Math.min(from, record.wholeFrom().orElse(Long.MAX_VALUE)));
   }
 
-  /** Whether a truncate of a file may be missing here that others carried out. */
+  /** Whether the index may have missed a truncate of the file. */
   boolean mayMissTruncatesOf(FileId file) {
     return all.stream()
         .map(Noted::loss)
@@ -54,9 +54,9 @@ record Losses(List<Noted> all) {
   }
 
   /**
-   * Why holes of a file may be none, if so.
+   * Returns an error if holes of the file may really be lost objects.
    *
-   * @param from of the objects from that one on
+   * @param from the first object of interest
    */
   Optional<StoreFailure> doubtHoles(FileId file, FileRecord record, long from) {
     if (record.wholeFrom().isPresent() && from >= record.wholeFrom().getAsLong()) {
@@ -73,10 +73,10 @@ record Losses(List<Noted> all) {
   }
 
   /**
-   * Why something of an object may be missing, if so.
+   * Returns an error if part of an object may be lost.
    *
-   * @param record of its file
-   * @param sequence of the commit that wrote its record; 0 if there is none
+   * @param record the file's record
+   * @param sequence the commit that wrote the object's record, or 0 if there is none
    */
   Optional<StoreFailure> doubt(FileId file, FileRecord record, long object, long sequence) {
     if (record.wholeFrom().isPresent() && object >= record.wholeFrom().getAsLong()) {

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Which files may have been written to so far: in each partition those up to an inode number, since
- * numbers ascend. Not thread-safe.
+ * For each partition, the highest inode that may have been written. Inode numbers ascend, so this
+ * bounds the files with data. Not thread-safe.
  *
  * <pre>
  *   | partitions (i32) | each: volume uuid (16) | highest inode (i64) |
@@ -34,14 +34,14 @@ final class Marks {
     others.highest.forEach(this::raise);
   }
 
-  /** The same and so many more in each partition. */
+  /** Returns a copy with each mark raised by the given number. */
   Marks ahead(int inodes) {
     Marks further = new Marks();
     highest.forEach((partition, inode) -> further.raise(partition, inode + inodes));
     return further;
   }
 
-  /** Whether they cover files that others do not. */
+  /** Whether these marks cover a file that the others do not. */
   boolean exceed(Marks others) {
     return highest.entrySet().stream()
         .anyMatch(e -> e.getValue() > others.highest.getOrDefault(e.getKey(), Long.MIN_VALUE));

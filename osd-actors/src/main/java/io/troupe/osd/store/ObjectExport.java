@@ -10,11 +10,11 @@ import java.util.Optional;
 
 /**
  * Blocks of one object that are to be sent to another OSD. Like an {@link Extract} it may be read
- * by another thread, but not beside a write or a truncate.
+ * by another thread, but not during a write or a truncate.
  *
  * <p>An isolated damaged block is exported as lost, so that the rest of the file can leave a
- * failing disk. That is final, because the source deletes its copy after the move. Anything that
- * may be an outage of the disk or of a segment therefore fails the export instead.
+ * failing disk. That is final, because the source deletes its copy after the migration. Anything
+ * that may be an outage of the disk or of a segment therefore fails the export instead.
  */
 public final class ObjectExport {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
@@ -26,7 +26,7 @@ public final class ObjectExport {
   public enum Kind {
     DATA,
     HOLE,
-    /** As EIO. */
+    /** Reads as EIO. */
     LOST
   }
 

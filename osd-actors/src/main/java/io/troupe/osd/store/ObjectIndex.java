@@ -17,10 +17,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The durable index: where each object's blocks lie, and what is known of each file. Keys by {@link
- * ObjectKeys}, values by {@link BlockMap}, {@link InlineBlocks} and {@link FileRecord}. In the
- * place of the inline blocks of object {@link #NOTE} is what a file's owner notes with its commits.
- * Thread-safe.
+ * The durable index of block maps and file records. {@link ObjectKeys} defines the keys, and {@link
+ * BlockMap}, {@link InlineBlocks} and {@link FileRecord} the values. A file's {@link CommitNote} is
+ * stored as the inline record of the pseudo-object {@link #NOTE}. Thread-safe.
  */
 final class ObjectIndex {
   /** No file has such an object. */
@@ -32,8 +31,8 @@ final class ObjectIndex {
   private final Index files;
 
   /**
-   * The records of files of which a truncate or a delete left objects, and of those that move, once
-   * more: of two tables a repair seldom has to give up both.
+   * A second copy of the records of files with a pending purge or migration. A repair rarely has to
+   * discard both tables.
    */
   private final Index cuts;
 
@@ -41,7 +40,10 @@ final class ObjectIndex {
   private final Losses losses;
   private final DiskFaults faults;
 
-  /** Grows before anybody hears that a commit with an object has ended, however it did. */
+  /**
+   * Incremented when a commit that stores an object ends, with any outcome, before its caller is
+   * notified.
+   */
   private final AtomicLong puts = new AtomicLong();
 
   ObjectIndex(Records records, Losses losses, DiskFaults faults) {
@@ -58,7 +60,7 @@ final class ObjectIndex {
   /** An object as the index has it, without its inline blocks. */
   record Stored(long object, BlockMap map) {}
 
-  /** Whether it knows of no object and no file. */
+  /** Whether the index has no object and no file record. */
   static boolean isEmpty(Records records) {
     for (String name : List.of("osd.object", "osd.file")) {
       try (Cursor c = records.cursor(records.index(name), KeyRange.all())) {
@@ -70,7 +72,7 @@ final class ObjectIndex {
     return true;
   }
 
-  /** Up to which inodes it knows objects; looks at all of them. */
+  /** Scans all objects for the highest inodes. */
   static Marks files(Records records) {
     Marks marks = new Marks();
     try (Cursor c = records.cursor(records.index("osd.object"), KeyRange.all())) {
@@ -82,7 +84,7 @@ final class ObjectIndex {
     return marks;
   }
 
-  /** What is known of a file: no more than what can be relied on. */
+  /** Returns a file's record, without the claims that a later loss has invalidated. */
   FileRecord file(FileId file) throws StoreFailure {
     try {
       byte[] key = ObjectKeys.file(file);
@@ -106,9 +108,9 @@ final class ObjectIndex {
   }
 
   /**
-   * What the owner of a file has noted with its last commit.
+   * The record of a file's last commit.
    *
-   * @param isLast the index has lost none that came later
+   * @param isLast the index cannot have lost a later one
    */
   record Noted(Optional<CommitNote> note, boolean isLast) {}
 
@@ -130,10 +132,10 @@ final class ObjectIndex {
   }
 
   /**
-   * An object with its inline blocks, as far as they are there; absent where there is none. Where
-   * the index may have lost something of it, it is in doubt.
+   * Loads an object's map with its inline blocks, or returns empty if there is none. The map is
+   * flagged if the index may have lost part of it.
    *
-   * @param record of the file
+   * @param record the file's record
    * @throws StoreFailure EIO if the index cannot be read
    */
   Optional<BlockMap> load(FileId file, FileRecord record, long object) throws StoreFailure {
@@ -171,8 +173,8 @@ final class ObjectIndex {
   }
 
   /**
-   * Whether the index has the inline blocks that an object has now, as they were written. Others
-   * may change it meanwhile.
+   * Whether an object's inline blocks exist and match their checksums. Tolerates concurrent
+   * changes.
    */
   boolean hasInlineOf(byte[] key) {
     for (Optional<Versioned> now = records.getVersioned(objects, key); ; ) {
@@ -200,7 +202,7 @@ final class ObjectIndex {
     return true;
   }
 
-  /** The last objects of a file within a range, descending; as many as asked for, if there are. */
+  /** Returns the last objects of a range in descending order, up to a limit. */
   List<Stored> last(FileId file, long from, long below, int most) throws StoreFailure {
     List<Stored> found = new ArrayList<>();
     if (from >= below) {
@@ -216,7 +218,7 @@ final class ObjectIndex {
     return found;
   }
 
-  /** The first objects of a file from one on, ascending; as many as asked for, if there are. */
+  /** Returns the objects from the given one on in ascending order, up to a limit. */
   List<Stored> first(FileId file, long from, int most) throws StoreFailure {
     List<Stored> found = new ArrayList<>();
     try (Cursor c = records.cursor(objects, ObjectKeys.objects(file, from, Long.MAX_VALUE))) {
@@ -238,32 +240,32 @@ final class ObjectIndex {
         e);
   }
 
-  /** As long as it is the same, no object has come that somebody knows to be stored. */
+  /** Returns a counter that changes before any newly stored object is acknowledged. */
   long puts() {
     return puts.get();
   }
 
-  /** All objects as of now; keeps what it shows on the disk until closed. */
+  /** Returns a snapshot cursor over all objects. It pins their tables until it is closed. */
   Cursor allObjects() {
     return records.cursor(objects, KeyRange.all());
   }
 
-  /** The same of those that do not come before a key. */
+  /** Returns a snapshot cursor over the objects from a key on. */
   Cursor objectsFrom(byte[] key) {
     return records.cursor(objects, KeyRange.from(key));
   }
 
-  /** The records of files that come behind a key, as of now. */
+  /** Returns a snapshot cursor over the file records from a key on. */
   Cursor filesBehind(byte[] key) {
     return records.cursor(files, KeyRange.from(key));
   }
 
-  /** The copies of those that say what was cut off, likewise. */
+  /** Returns a snapshot cursor over the records with pending work, from a key on. */
   Cursor cutsBehind(byte[] key) {
     return records.cursor(cuts, KeyRange.from(key));
   }
 
-  /** Whether the file of any of them is {@linkplain Residence#isNeeded needed} here. */
+  /** Whether any migrating file still {@linkplain Residence#isNeeded needs} this OSD. */
   boolean needsRecords() {
     try (Cursor records = cutsBehind(new byte[0])) {
       while (records.next()) {
@@ -282,15 +284,15 @@ final class ObjectIndex {
         .orElseGet(DeletedFiles::none);
   }
 
-  /** The records of {@link DeletedFiles} that come behind a key, as of now. */
+  /** Returns a snapshot cursor over the {@link DeletedFiles} records from a key on. */
   Cursor deletedBehind(byte[] key) {
     return records.cursor(deleted, KeyRange.from(key));
   }
 
   /**
-   * Puts the records of files together that have nothing but their deletion. One at a time.
+   * Compacts the records of deleted and purged files into bitmaps. Calls must not overlap.
    *
-   * @param seconds when they were deleted
+   * @param seconds the deletion time of each file
    */
   CompletionStage<Long> putTogether(Map<FileId, Long> seconds) {
     WriteBatch batch = new WriteBatch();
@@ -306,7 +308,6 @@ final class ObjectIndex {
     return records.commit(batch.reclaiming(), Durability.INTERVAL);
   }
 
-  /** Forgets files whose deletion is old. */
   CompletionStage<Long> forget(List<byte[]> deletedKeys) {
     WriteBatch batch = new WriteBatch();
     deletedKeys.forEach(key -> batch.delete(deleted, key));
@@ -323,16 +324,19 @@ final class ObjectIndex {
     }
   }
 
-  /** A commit carries more only where one file's changes do: a larger one might never fit. */
+  /**
+   * Returns the size limit of a commit, beyond which it might never fit. Only a single file's
+   * changes may exceed it.
+   */
   long mostBytes() {
     return records.mostBytes();
   }
 
   /**
-   * Commits changes, all or none.
+   * Commits changes atomically.
    *
-   * @param reclaims the changes free more than they take, and are to be taken on a full disk, too
-   * @param durability what has to be true when it is done
+   * @param reclaims the changes free more space than they use, so a full disk must accept them
+   * @param durability the guarantee on completion
    * @return see {@link Records#commit}
    */
   CompletionStage<Long> commit(List<IndexChange> changes, boolean reclaims, Durability durability) {

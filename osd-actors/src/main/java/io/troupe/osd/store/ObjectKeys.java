@@ -8,9 +8,9 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * Keys of the object index, big endian: {@code | volume uuid (16) | inode (8) | object (8) |}, of
- * inline blocks the same; of the file records without the object. Files that were deleted are by
- * 4,096 neighbouring inodes: {@code | volume uuid (16) | inode / 4096 (8) |}.
+ * The big-endian keys of the object index. Block maps and inline records use {@code | volume uuid
+ * (16) | inode (8) | object (8) |}, and file records omit the object. Tombstones are grouped by
+ * 4,096 inodes: {@code | volume uuid (16) | inode / 4096 (8) |}.
  */
 final class ObjectKeys {
   static final int FILE_BYTES = 24;
@@ -37,7 +37,10 @@ final class ObjectKeys {
     return start(f, 0).array();
   }
 
-  /** Of the {@link DeletedFiles} that a file is among; inode numbers may be negative. */
+  /**
+   * Returns the key of the {@link DeletedFiles} record that covers a file. Inode numbers may be
+   * negative.
+   */
   static byte[] neighbours(FileId f) {
     return start(f, 0).putLong(16, Math.floorDiv(f.inode(), DeletedFiles.NEIGHBOURS)).array();
   }
@@ -46,7 +49,7 @@ final class ObjectKeys {
     return KeyRange.between(object(f, from), object(f, below));
   }
 
-  /** Of the objects of a file that has this key, the last one. */
+  /** Returns the highest object key under a file key. */
   static byte[] lastOf(byte[] file) {
     byte[] last = Arrays.copyOf(file, FILE_BYTES + 8);
     Arrays.fill(last, file.length, last.length, (byte) 0xff);

@@ -9,14 +9,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The block maps of one file's objects that are in memory, and the blocks that they have replaced.
- * The newest state of an object is the first that is found of: changed since the last sync, in the
- * commit under way, in the store's cache of unchanged ones, in the index. A map in the commit under
- * way is not in the index yet and must not be forgotten: the cache, which may forget any, has
- * neither those nor the changed ones. For one thread at a time.
+ * Tracks one file's in-memory block maps, and the blocks that they have replaced. A lookup tries
+ * the dirty maps, the commit in flight, the store's cache of clean maps, and then the index. Dirty
+ * and committing maps are held here, because the cache may evict any entry. Not thread-safe.
  */
 final class ObjectMaps {
-  /** Looks an object up in the index; a new map where there is none. */
+  /** Loads an object's map from the index, or returns a new map if there is none. */
   interface Loader {
     BlockMap load(long object) throws StoreFailure;
   }
@@ -27,7 +25,7 @@ final class ObjectMaps {
   private final Map<Long, BlockMap> dirty = new HashMap<>();
   private Map<Long, BlockMap> committing = Map.of();
 
-  /** Blocks that the index still refers to, and no map does: free with the next commit. */
+  /** Blocks that only the index still references. The next commit frees them. */
   private Runs replaced = new Runs();
 
   private Runs freed = new Runs();
@@ -46,19 +44,19 @@ final class ObjectMaps {
     this.index = index;
   }
 
-  /** The object's map; an empty one where there is no object. */
+  /** Returns the object's map, which is empty if the object does not exist. */
   BlockMap get(long object) throws StoreFailure {
     BlockMap known = inMemory(object);
     if (known == null) {
       known = index.load(object);
-      if (!known.isOverAnother()) { // it is not what the index has
+      if (!known.isOverAnother()) { // a replacement map differs from the index
         clean.put(file, object, known);
       }
     }
     return known;
   }
 
-  /** The same, not to be changed, and without pushing another one out of memory. */
+  /** As {@link #get}, but without caching the map. The caller must not change it. */
   BlockMap peek(long object) throws StoreFailure {
     BlockMap known = inMemory(object);
     return known == null ? index.load(object) : known;
@@ -72,7 +70,7 @@ final class ObjectMaps {
     return known == null ? clean.get(file, object) : known;
   }
 
-  /** Says that the map that {@link #get} gave was changed. */
+  /** Marks a map from {@link #get} as dirty. */
   void changed(long object, BlockMap map) {
     if (dirty.put(object, map) == null) {
       clean.remove(file, object);
@@ -99,7 +97,7 @@ final class ObjectMaps {
     return unforced;
   }
 
-  /** A block that the index knows is no part of its object any more. */
+  /** Records that an indexed block no longer belongs to its object. */
   void replaced(long location) {
     replaced.add(location, 1);
   }
@@ -108,7 +106,7 @@ final class ObjectMaps {
     return !replaced.isEmpty();
   }
 
-  /** A copy of what the next commit frees. */
+  /** Returns a copy of the blocks that the next commit frees. */
   Runs replacedBlocks() {
     return new Runs().addAll(replaced);
   }
@@ -117,7 +115,7 @@ final class ObjectMaps {
     return Collections.unmodifiableMap(dirty);
   }
 
-  /** The objects of a range that the index may not know as they are. */
+  /** Returns the dirty and committing maps of a range of objects. */
   Map<Long, BlockMap> unsaved(long first, long last) {
     Map<Long, BlockMap> found = new HashMap<>(committing);
     found.putAll(dirty);
@@ -125,7 +123,7 @@ final class ObjectMaps {
     return found;
   }
 
-  /** What was changed goes into a commit; it is found here until that is done. */
+  /** Moves the dirty maps into a commit. They remain visible here until it ends. */
   Map<Long, BlockMap> beginCommit() {
     if (!committing.isEmpty()) {
       throw new IllegalStateException("a commit is under way");
@@ -141,7 +139,7 @@ final class ObjectMaps {
     return committing;
   }
 
-  /** The index has it; returns the blocks that it does not refer to any more. */
+  /** Completes the commit, and returns the blocks that the index no longer references. */
   Runs committed() {
     if (!committing.isEmpty()) {
       unforced = Set.of();
@@ -160,7 +158,7 @@ final class ObjectMaps {
     return free;
   }
 
-  /** The index does not have it: it is as if it had never been begun. */
+  /** Makes the maps of a refused commit dirty again. */
   void notCommitted() {
     committing.forEach(dirty::putIfAbsent);
     wasRefused |= !committing.isEmpty();
@@ -171,7 +169,7 @@ final class ObjectMaps {
     freed = new Runs();
   }
 
-  /** The index has everything, and other things than are known here. */
+  /** Drops all in-memory state after a commit has superseded it. */
   void forget() {
     if (!committing.isEmpty()) {
       throw new IllegalStateException("a commit is under way");
@@ -184,7 +182,7 @@ final class ObjectMaps {
     clean.drop(file);
   }
 
-  /** Nobody knows what the index has: nothing of this may be found later. */
+  /** Drops the cached maps, because the state of the index is unknown. */
   void abandon() {
     clean.drop(file);
   }

@@ -29,15 +29,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The objects of one OSD. The content of a file is reached through {@link #open}. It serves as soon
- * as it is open, however much it has: what it has is counted beside. Thread-safe.
+ * The object store of one OSD or replica set. {@link #open} gives access to a file's data. The
+ * store serves as soon as it is open, and counts its live blocks in the background. Thread-safe.
  */
 public final class ObjectStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ObjectStore.class);
 
-  /**
-   * For so long writes to a deleted file are refused: a suspended machine may still have it open.
-   */
+  /** How long writes to a deleted file are refused. A suspended machine may still have it open. */
   static final Duration DELETION_KNOWN = Duration.ofDays(3);
 
   private static final int MAX_LOSSES_REMEMBERED = 65_536;
@@ -70,11 +68,11 @@ public final class ObjectStore implements AutoCloseable {
   private final Owners owners = new Owners();
 
   /**
-   * Opens the store over whatever disk and records.
+   * Opens the store on any disk and records.
    *
-   * @param found losses that the records were told of by others
-   * @param syncing carries out syncs, one after the other
-   * @param background carries out what nobody waits for, one after the other
+   * @param found losses that a repair has reported
+   * @param syncing a serial executor for syncs
+   * @param background a serial executor for background work
    * @throws IOException if the disk fails, or disk and records do not belong together
    */
   ObjectStore(
@@ -120,7 +118,8 @@ public final class ObjectStore implements AutoCloseable {
     OptionalLong stopped;
     try {
       this.ranking = Ranking.begin(disk, clock);
-      stopped = new StopMark(disk).take(); // last: a failed start leaves the mark to the next one
+      // last, so that a failed start keeps the marker for the next one
+      stopped = new StopMark(disk).take();
     } catch (IOException | RuntimeException e) {
       segments.close();
       throw e;
@@ -156,18 +155,16 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   /**
-   * How much disk and memory the store uses, and how.
+   * The store's disk and memory limits.
    *
    * @param segmentBytes size of a segment file, a multiple of 4 KiB
-   * @param maxReserveBytes free space kept for everything but data; at most a sixth of the disk. It
-   *     has to exceed what the LSM store keeps for itself on the same disk
-   * @param blockMapCacheBytes memory for block maps of unchanged objects, 4 KiB each at most
-   * @param preparedBlocks how many blocks of 4 KiB are filled with zeros at a time for small writes
-   *     to go to; 0 for none
-   * @param inlineBlocks how many blocks of small writes may wait in memory for the sync that puts
-   *     them into the index; 0 for none, and all go to segments
-   * @param objectsAtOnce how many objects one step of longer work looks at: some milliseconds, and
-   *     less than 1 MiB in memory
+   * @param maxReserveBytes free space that data may not use; at most a sixth of the disk. It must
+   *     exceed the LSM store's own reserve on the same disk
+   * @param blockMapCacheBytes cache size for clean block maps, which take up to 4 KiB each
+   * @param preparedBlocks 4 KiB blocks to zero-fill at a time for small writes; 0 disables this
+   * @param inlineBlocks limit of unsynced inline blocks in memory; with 0 all writes go to segments
+   * @param objectsAtOnce objects per step of background work, chosen to take a few milliseconds and
+   *     less than 1 MiB
    */
   public record Sizes(
       long segmentBytes,
@@ -177,16 +174,16 @@ public final class ObjectStore implements AutoCloseable {
       int inlineBlocks,
       int objectsAtOnce) {
     /**
-     * Sizes with as much prepared as costs little: the sync of a write that makes a file longer has
-     * to commit the file system's journal, too, and takes twice as long (200 against 100 µs, ext4,
-     * 2026-11). Inline blocks take up to 16 MiB.
+     * Creates limits with a small preallocation and up to 16 MiB of inline blocks. Syncing a write
+     * that extends a file also commits the file system's journal, and takes twice as long (200
+     * against 100 µs, ext4, 2026-11).
      */
     public Sizes(long segmentBytes, long maxReserveBytes, long blockMapCacheBytes) {
       this(segmentBytes, maxReserveBytes, blockMapCacheBytes, 256, 4096, 256);
     }
   }
 
-  /** Whether there was content of files when the index was last in use. */
+  /** Whether the LSM store has any object or file record. */
   public static boolean isKnownTo(Store index) {
     return !ObjectIndex.isEmpty(Records.of(index));
   }
@@ -194,8 +191,8 @@ public final class ObjectStore implements AutoCloseable {
   /**
    * Opens the store in a directory.
    *
-   * @param index the node's LSM store; stays its owner's
-   * @throws IOException if the directory cannot be used, or not with this index
+   * @param index the node's LSM store, which the caller still owns
+   * @throws IOException if the directory is unusable or does not match the index
    */
   public static ObjectStore open(Path directory, Store index, OsdId osd, Sizes sizes)
       throws IOException {
@@ -212,15 +209,15 @@ public final class ObjectStore implements AutoCloseable {
     List<Loss> given = index.losses("osd.");
     ObjectStore store =
         open(osd, records, GivenUp.objects(given), FileBlockDisk.in(directory), sizes);
-    index.resolveLosses("osd.", given); // the store has noted them itself
+    index.resolveLosses("osd.", given); // the object store has now recorded them
     return store;
   }
 
   /**
-   * Opens the store of several OSDs, on the one that serves it.
+   * Opens a replica set's store on its master.
    *
-   * @param records what all of them know
-   * @param disk writes to all of them
+   * @param records the replicated records
+   * @param disk writes to all members
    * @throws IOException if the disk fails, or the records cannot be used
    */
   public static ObjectStore open(OsdId osd, Records records, BlockDisk disk, Sizes sizes)
@@ -262,7 +259,7 @@ public final class ObjectStore implements AutoCloseable {
     return disk;
   }
 
-  /** Somebody reads or writes. */
+  /** Records a read or write. */
   void used() {
     uses.increment();
   }
@@ -276,12 +273,14 @@ public final class ObjectStore implements AutoCloseable {
     return disk.hasCopies();
   }
 
-  /** Whether this node should have all blocks: others may have what is missing until then. */
+  /**
+   * Whether this node should hold all blocks. Until then, missing ones may be on other replicas.
+   */
   boolean hasAll() {
     return disk.hasAll();
   }
 
-  /** Copies of blocks were bad, and are right again. */
+  /** Counts repaired copies of blocks. */
   void mended(int copies) {
     copy.repaired().add(copies);
   }
@@ -295,9 +294,8 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   /**
-   * One file's objects, for its single writer, who {@linkplain FileObjects#leave leaves} in the
-   * end. Waits for a commit that an earlier one left under way: what it changes must not come after
-   * it was read here.
+   * Opens a file for its single writer, which must {@linkplain FileObjects#leave release} it. First
+   * waits for a previous owner's commit in flight, which would make the loaded state stale.
    *
    * @throws StoreFailure EIO if the index cannot be read
    */
@@ -306,7 +304,7 @@ public final class ObjectStore implements AutoCloseable {
     return opened(file);
   }
 
-  /** The same where nobody has it open, and nobody else is to until it is left. */
+  /** Opens a file that is not in use, and keeps others out until it is released. */
   Optional<FileObjects> openAlone(FileId file) throws StoreFailure {
     return !syncer.isCommitting(file) && owners.enterAlone(file)
         ? Optional.of(opened(file))
@@ -316,7 +314,7 @@ public final class ObjectStore implements AutoCloseable {
   private FileObjects opened(FileId file) throws StoreFailure {
     try {
       syncer.awaitCommitOf(file);
-      blockMaps.drop(file); // the last owner may have left without hearing how its commit ended
+      blockMaps.drop(file); // the last owner may not have seen the outcome of its commit
       lineage.opens(file);
       return new FileObjects(this, file, index.file(file), index.note(file));
     } catch (StoreFailure | RuntimeException e) {
@@ -331,9 +329,9 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   /**
-   * An owner has gone.
+   * Records that an owner has released a file.
    *
-   * @param isToBeCleared somebody has to open it again
+   * @param isToBeCleared the file must be opened again to finish a purge or migration
    */
   void left(FileId file, boolean isToBeCleared) {
     owners.left(file);
@@ -342,23 +340,23 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  /** Nobody opens a file any more; who has one open is to leave it now. */
+  /** Refuses further opens, and returns the files that their owners must now release. */
   public List<FileId> stopOpening() {
     return owners.refuse();
   }
 
   /**
-   * Keeps a file from being opened until the future is done, or {@link Syncer#release}.
+   * Blocks opens of a file until the future completes or {@link Syncer#release} is called.
    *
-   * @return false where it is open, or something of it is being committed
+   * @return false if the file is open or has a commit in flight
    */
   boolean occupy(FileId file, CompletableFuture<Void> until) {
     return owners.tryWithout(file, () -> syncer.occupy(file, until));
   }
 
   /**
-   * Some files that a truncate or a delete left objects of, which go when the files are opened. To
-   * be asked for now and then: small things are put in order on the way.
+   * Returns some files whose pending purge or migration resumes when they are opened. Call it
+   * periodically, because it also triggers housekeeping.
    */
   public List<FileId> toBeCleared() {
     try {
@@ -366,7 +364,7 @@ public final class ObjectStore implements AutoCloseable {
       background.execute(small::look);
       background.execute(segments::giveBackRest);
     } catch (RejectedExecutionException e) {
-      return List.of(); // it closes
+      return List.of(); // the store is closing
     }
     return sweep.take();
   }
@@ -437,8 +435,8 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   /**
-   * Bytes that the content of files takes, at least 1 where there is any; empty while that is not
-   * known yet.
+   * Returns the bytes that file data occupies, at least 1 if there is any, or empty while that is
+   * unknown.
    */
   public Optional<Long> contentBytes() {
     long bytes = segments.liveBlocks() * BlockMap.BLOCK_BYTES;
@@ -447,20 +445,20 @@ public final class ObjectStore implements AutoCloseable {
         : Optional.of(bytes).filter(b -> b > 0);
   }
 
-  /** Whether it is known how much there is in segments. */
+  /** Whether the live blocks of all segments have been counted. */
   public boolean isCounted() {
     return counting.map(Counting::isDone).orElse(true);
   }
 
-  /** How many files have content; empty until somebody had them counted. */
+  /** Returns the number of files with data, or empty until {@link #countFiles} has finished. */
   public Optional<Long> files() {
     return files.last();
   }
 
   /**
-   * Counts the files, which takes a while; to be called again and again.
+   * Counts the files in the background. Call it periodically.
    *
-   * @param wanted whether somebody wants to know; else the last number is forgotten
+   * @param wanted false discards the last count instead
    */
   public void countFiles(boolean wanted) {
     if (!wanted) {
@@ -470,11 +468,11 @@ public final class ObjectStore implements AutoCloseable {
     try {
       files.begin();
     } catch (RejectedExecutionException e) {
-      files.forget(); // it closes
+      files.forget(); // the store is closing
     }
   }
 
-  /** Whether the index has ever lost anything, or is not the one that the segments had first. */
+  /** Whether the index has ever lost records or been replaced. */
   public boolean hasLost() {
     return !losses.areNone();
   }
@@ -492,7 +490,7 @@ public final class ObjectStore implements AutoCloseable {
                 : Inlining.Limits.WITHOUT_STAGING);
   }
 
-  /** Counts writes. */
+  /** Returns the source of write sequence numbers. */
   public Ranking ranking() {
     return ranking;
   }
@@ -506,11 +504,10 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   /**
-   * Waits for the owners of files, which are to leave now, and for the disk. If all of it ended in
-   * time and nothing was lost, clients find their writes after the next start as if there had been
-   * none.
+   * Closes the store after waiting for the owners to release their files, and for the disk. If that
+   * ends in time and nothing was lost, the next start keeps the incarnation.
    *
-   * @return whether it did
+   * @return whether the shutdown was clean
    */
   public boolean close(Duration limit) throws IOException {
     return close(limit, () -> {});
@@ -519,7 +516,7 @@ public final class ObjectStore implements AutoCloseable {
   /**
    * As {@link #close(Duration)}.
    *
-   * @param late told where not all ended in time, before the segments are closed to the others
+   * @param late runs after a timeout, before the segments are closed
    */
   public boolean close(Duration limit, Runnable late) throws IOException {
     return close(limit, limit, late);
@@ -561,7 +558,9 @@ public final class ObjectStore implements AutoCloseable {
     return ended && unbroken.isPresent();
   }
 
-  /** Where there is no room for it the next start takes some more files for written to. */
+  /**
+   * If this fails on a full disk, the next start merely assumes that some more files were written.
+   */
   private void noteFiles() {
     try {
       lineage.stops();

@@ -10,21 +10,21 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Who has files of a store open, until it closes. Thread-safe. */
+/** Tracks the open files of an object store. Thread-safe. */
 final class Owners {
-  /** How many a file has; usually one. */
+  /** The number of owners of each file, usually one. This map is also the lock. */
   private final Map<FileId, Integer> open = new HashMap<>();
 
-  /** Those whose owner lets no other one in; under the lock of these. */
+  /** The files that are open exclusively. Guarded by {@code open}. */
   private final Set<FileId> alone = new HashSet<>();
 
-  /** Nobody becomes one any more; under the lock of these. */
+  /** Whether further opens are refused. Guarded by {@code open}. */
   private boolean closing;
 
   /**
-   * Somebody becomes one.
+   * Adds an owner.
    *
-   * @throws StoreFailure EBUSY where the store is being closed, or a batch owns the file
+   * @throws StoreFailure EBUSY if the store is closing, or a batch owns the file
    */
   void enter(FileId file) throws StoreFailure {
     synchronized (open) {
@@ -38,7 +38,7 @@ final class Owners {
     }
   }
 
-  /** Somebody becomes the only one until he leaves; false where there is another, or it closes. */
+  /** Adds an exclusive owner. Returns false if the file is open or the store is closing. */
   boolean enterAlone(FileId file) {
     synchronized (open) {
       return !closing && open.putIfAbsent(file, 1) == null && alone.add(file);
@@ -59,7 +59,7 @@ final class Owners {
     }
   }
 
-  /** Tries something with a file that nobody has open, nor opens meanwhile. */
+  /** Runs an action if the file is not open, and blocks opens meanwhile. */
   boolean tryWithout(FileId file, BooleanSupplier what) {
     synchronized (open) {
       return !open.containsKey(file) && what.getAsBoolean();
@@ -72,7 +72,7 @@ final class Owners {
     }
   }
 
-  /** Takes no more; returns what is open. */
+  /** Refuses further opens, and returns the open files. */
   List<FileId> refuse() {
     synchronized (open) {
       closing = true;
@@ -81,10 +81,10 @@ final class Owners {
   }
 
   /**
-   * Takes no more, and waits until all have left.
+   * Refuses further opens, and waits until all files are released.
    *
-   * @param until by {@link System#nanoTime}
-   * @return whether they have
+   * @param until a {@link System#nanoTime} deadline
+   * @return false on a timeout
    */
   boolean await(long until) throws InterruptedException {
     synchronized (open) {

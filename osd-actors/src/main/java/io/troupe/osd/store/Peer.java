@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 public interface Peer {
   NodeId node();
 
-  /** Whether the DIR has given the member up, so that nobody waits for it. */
+  /** Whether the DIR has declared the member lost, so that nothing waits for it. */
   boolean isGone();
 
   /** Whether a read could succeed now. */

@@ -10,19 +10,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the writes of a store over all its {@linkplain Starts starts}, so that of two it can be
- * told which one is newer. Thread-safe.
+ * Assigns sequence numbers (ranks) to a store's writes. They increase across all its {@linkplain
+ * Starts starts}, and so order any two writes. Thread-safe.
  */
 public final class Ranking {
   private static final Logger LOG = LoggerFactory.getLogger(Ranking.class);
 
-  /** Within a start: a million a second for six days, and then the next minutes' numbers. */
+  /**
+   * Enough for a million writes a second for six days. Further writes use the numbers of the
+   * following minutes.
+   */
   private static final int COUNT_BITS = 39;
 
   /** Ranks are not negative. */
   static final long MAX_STARTS = 1L << (Long.SIZE - 1 - COUNT_BITS);
 
-  /** That owners of files remember together, some 100 bytes each. */
+  /** The limit of written ranges that all open files track together, at about 100 bytes each. */
   private static final int MOST_RANGES = 1 << 18;
 
   private final InstantSource clock;
@@ -32,9 +35,9 @@ public final class Ranking {
   private volatile BooleanSupplier tells = () -> true;
 
   /**
-   * Makes one.
+   * Creates a sequencer.
    *
-   * @param counts otherwise each write gets the same rank
+   * @param counts if false, all writes get the same rank
    */
   public Ranking(long last, boolean counts, InstantSource clock) {
     this.last = new AtomicLong(last);
@@ -43,10 +46,11 @@ public final class Ranking {
   }
 
   /**
-   * Of a store that starts. A full or failing disk still serves, without write replay.
+   * Creates the sequencer of a starting store. A full or failing disk still serves, without write
+   * replay.
    *
    * @throws IOException also if a set's log is busy or has lost its master, so that the start is
-   *     tried again instead of serving a whole tenure without replay
+   *     retried instead of serving without replay until the next failover
    */
   static Ranking begin(BlockDisk disk, InstantSource clock) throws IOException {
     Starts starts = new Starts(disk);
@@ -63,32 +67,37 @@ public final class Ranking {
               + " loses\" cause=\"{}\"",
           disk.name(),
           e.getMessage());
-      // Newer than all before, and older than all of the next start.
+      // This rank lies above all earlier ones, and below those of the next start.
       return new Ranking(((before + 1) << COUNT_BITS) - 1, false, clock);
     }
   }
 
-  /** Higher than all before, of any file. */
+  /** Returns the next rank, across all files. */
   public long next() {
     return counts ? last.incrementAndGet() : last.get();
   }
 
-  /** Whether what a client has been told of it still holds. */
+  /** Whether ranks are unique in this run, so that those that clients hold remain valid. */
   public boolean counts() {
     return counts;
   }
 
-  /** Whether clients are told the ranks of what they write, and rely on them. */
+  /** Whether clients receive the ranks of their writes, and rely on replay. */
   public boolean isTold() {
     return counts && tells.getAsBoolean();
   }
 
-  /** Where another node or an earlier build may have the store next: when each of them ranks. */
+  /**
+   * Enables replay only while every node or release that may open the store next supports ranks.
+   */
   public void tellWhen(BooleanSupplier allKnow) {
     tells = allKnow;
   }
 
-  /** Whether there is room to remember so many ranges more; less than 0 gives it back. */
+  /**
+   * Reserves budget for more tracked ranges, and returns whether it fits. A negative number
+   * releases budget.
+   */
   public boolean remember(int more) {
     if (ranges.addAndGet(more) <= MOST_RANGES || more <= 0) {
       return true;

@@ -12,43 +12,43 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What the object index needs of the node's LSM store: the one seam between them, so that tests can
- * put records under it that are lost as a disk may lose them. Thread-safe.
+ * The object index's interface to the LSM store. Tests substitute records that are lost as on a
+ * real disk. Thread-safe.
  */
 public interface Records {
   Index index(String name);
 
   /**
-   * The value of a key, not to be modified.
+   * Returns the value of a key, which must not be modified.
    *
-   * @throws StoreException where it cannot be read
+   * @throws StoreException if it cannot be read
    */
   Optional<byte[]> get(Index index, byte[] key);
 
-  /** The same, with the number of the commit that wrote it. */
+  /** Returns the value with the sequence number of the commit that wrote it. */
   Optional<Versioned> getVersioned(Index index, byte[] key);
 
-  /** Ascending, as of now. */
+  /** Returns an ascending snapshot cursor. */
   Cursor cursor(Index index, KeyRange range);
 
-  /** Descending, as of now. */
+  /** Returns a descending snapshot cursor. */
   Cursor cursorReverse(Index index, KeyRange range);
 
-  /** More than one change does not go into a batch that is larger. */
+  /** Returns the size limit of a batch that combines several changes. */
   default long mostBytes() {
     return 4 << 20;
   }
 
   /**
-   * Commits a batch; visible from then on. Batches take effect in the order of the calls, and a
-   * loss of power takes none without those after it. Never blocks.
+   * Commits a batch without blocking. Batches become visible in the order of the calls, and a power
+   * loss drops only the newest ones.
    *
-   * @return its number, greater than those of commits that completed before the call; fails with
-   *     {@link StoreException}
+   * @return its sequence number, greater than those of commits that completed before the call;
+   *     fails with {@link StoreException}
    */
   CompletionStage<Long> commit(WriteBatch batch, Durability durability);
 
-  /** Those of a store, which stays its owner's. */
+  /** Wraps an LSM store, which the caller still owns. */
   static Records of(Store store) {
     return new Records() {
       @Override

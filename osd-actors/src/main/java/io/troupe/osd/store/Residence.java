@@ -7,9 +7,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Whose the content of a file is, where OSDs pass it on to each other. Each attempt to move it has
- * a number, larger than those before it: what is left of an earlier one, and comes late, is known
- * by that.
+ * The migration state of a file's data on this OSD. Attempts have increasing numbers, which
+ * identify leftovers and late messages of earlier attempts.
  *
  * <pre>
  *   | kind (u8) | number (i32) | the other OSD's uuid (16, or zeros) | incarnation (i64) | boot (i64) |
@@ -18,38 +17,37 @@ import java.util.UUID;
 public sealed interface Residence {
   int BYTES = 37;
 
-  /** In the place of the other OSD where there is none. */
+  /** Stored if there is no other OSD. */
   UUID NOBODY = new UUID(0, 0);
 
-  /** Of the last attempt. */
+  /** Returns the number of the latest attempt. */
   int number();
 
-  /** This OSD has it. */
+  /** This OSD owns the data. */
   record Here(int number) implements Residence {
-    /** The content never went anywhere. */
     static final Here ALWAYS = new Here(0);
   }
 
   /**
-   * This OSD is given a copy, which counts for nothing until all of it has come.
+   * This OSD is receiving a copy, which is invalid until it is complete.
    *
-   * @param from by whom; empty where an earlier version has noted it
+   * @param from the source; empty in records of an older release
    */
   record Comes(int number, Optional<OsdId> from) implements Residence {
-    /** Whether it may be a copy that this one sends. */
+    /** Whether the given OSD may be the source. */
     public boolean isOf(Optional<OsdId> sender) {
       return from.isEmpty() || sender.isEmpty() || from.equals(sender);
     }
   }
 
-  /** This OSD has it, and copies it to another one. */
+  /** This OSD owns the data, and is copying it to the target. */
   record Goes(int number, OsdId to) implements Residence {}
 
   /**
-   * Another OSD has it, and all that was ever acknowledged here.
+   * Another OSD owns the data, including all writes that were acknowledged here.
    *
-   * @param last how a sync is answered here from then on
-   * @param isNoted the MRC tells everybody who asks, so that nobody needs this OSD for it
+   * @param last this OSD's reply to all later syncs
+   * @param isNoted the MRC knows the new location, so the file no longer depends on this OSD
    */
   record Gone(int number, OsdId to, Synced last, boolean isNoted) implements Residence {
     public Gone noted() {
@@ -57,17 +55,17 @@ public sealed interface Residence {
     }
   }
 
-  /** Whether something is to be done that nobody asks for. */
+  /** Whether this OSD must continue the migration without being asked. */
   default boolean isUnderWay() {
     return switch (this) {
       case Here h -> false;
-      case Comes c -> false; // the other one sees to it
+      case Comes c -> false; // the source drives the migration
       case Goes g -> true;
       case Gone g -> true;
     };
   }
 
-  /** Whether the file would be missed if this OSD were lost, though it has no content here. */
+  /** Whether the file depends on this OSD, even if it has no data here. */
   default boolean isNeeded() {
     return isUnderWay() && !(this instanceof Gone g && g.isNoted());
   }
@@ -87,7 +85,7 @@ public sealed interface Residence {
     out.putLong(last.incarnation()).putLong(last.boot());
   }
 
-  /** Reads one, and leaves the buffer behind it. */
+  /** Decodes a state and advances the buffer past it. */
   static Residence decode(ByteBuffer in) {
     byte kind = in.get();
     int number = in.getInt();

@@ -5,16 +5,15 @@ import java.util.Comparator;
 import java.util.stream.IntStream;
 
 /**
- * Blocks in segments, as runs that lie behind each other: thousands of them cost as much as one.
- * Not thread-safe.
+ * A list of segment blocks, stored as contiguous runs so that thousands cost as little as one. Not
+ * thread-safe.
  */
 final class Runs {
-  /** Is told each run. */
   interface Visitor {
     /**
-     * One run.
+     * Receives one run.
      *
-     * @param location of its first block
+     * @param location the location of its first block
      */
     void run(long location, int blocks);
   }
@@ -36,7 +35,7 @@ final class Runs {
       locations[size] = location;
       lengths[size++] = blocks;
     }
-    // Large files are cleared from their end: each object lies in front of the one before.
+    // Large files are purged from the end, so each object precedes the previous one.
     if (size > 1 && locations[size - 1] + lengths[size - 1] == locations[size - 2]) {
       size--;
       locations[size - 1] = locations[size];

@@ -14,16 +14,16 @@ import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads everything that one copy has now and then, as its {@link ScrubCore} says. */
+/** Scrubs one replica on the schedule of its {@link ScrubCore}. */
 final class Scrub {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
 
-  /** As much as an object: who waits for the disk waits for that. */
+  /** One object, because a client's I/O may have to wait for a whole step. */
   private static final long BYTES_AT_ONCE = 1 << 20;
 
   private static final long NOTE_MILLIS = Duration.ofMinutes(5).toMillis();
 
-  /** Each of those of which a copy was away is looked at again so often. */
+  /** How often each object with an unreachable replica is retried. */
   private static final long ASK_MILLIS = Duration.ofMinutes(1).toMillis();
 
   private static final Duration END_LIMIT = Duration.ofSeconds(2);
@@ -34,7 +34,10 @@ final class Scrub {
   private final ScrubCore core;
   private long notedAt;
 
-  /** Bad here, while a copy that may be good was away: that is no damage until it is back. */
+  /**
+   * Objects that are bad here while a possibly good replica is unreachable. They do not count as
+   * damaged yet.
+   */
   private final Deque<byte[]> unknown = new ArrayDeque<>();
 
   private long askedAt;
@@ -55,22 +58,22 @@ final class Scrub {
     this.damaged = core.note().damaged().size();
   }
 
-  /** Objects that could not be read last. */
+  /** Returns the number of objects that were unreadable at their last check. */
   int damaged() {
     return copy.role().hasCurrentIndex() ? damaged : 0;
   }
 
   /**
-   * Does the next thing.
+   * Runs one step.
    *
-   * @param isBusy whether others use the disk
-   * @param read is told how many bytes
-   * @return after which time to be called again
+   * @param isBusy whether clients use the disk
+   * @param read receives the number of bytes read
+   * @return the pause before the next step
    */
   Duration step(long now, boolean isBusy, LongConsumer read) {
     working.lock();
     try {
-      if (ended || copy.role().completeTo() == 0) { // the copy is still being filled
+      if (ended || copy.role().completeTo() == 0) { // the replica is still in backfill
         return ScrubCore.BUSY_REST;
       }
       if (!unknown.isEmpty() && Math.abs(now - askedAt) >= ASK_MILLIS / unknown.size()) {
@@ -123,7 +126,7 @@ final class Scrub {
     }
   }
 
-  /** Where there are too many the next round finds the others. */
+  /** If the queue is full, the next round finds the object again. */
   private void askLater(byte[] object) {
     if (unknown.size() < ScrubCore.MOST_DAMAGED
         && unknown.stream().noneMatch(u -> Arrays.equals(u, object))) {
@@ -134,7 +137,8 @@ final class Scrub {
   private void read(ScrubReader.Found found, long now) {
     found.unknown().forEach(this::askLater);
     for (ScrubReader.Damaged d : found.damaged()) {
-      if (core.note().damaged().size() < ScrubCore.MOST_DAMAGED) { // else the disk is gone
+      if (core.note().damaged().size() < ScrubCore.MOST_DAMAGED) {
+        // otherwise the whole disk has failed
         reader.tell(d);
       }
     }
@@ -149,7 +153,7 @@ final class Scrub {
     }
   }
 
-  /** Who opens the store next goes on there. */
+  /** Saves the progress periodically, so that the scrub resumes after a restart. */
   private void noteNowAndThen(long now) throws IOException {
     int found = core.note().damaged().size();
     if (!ended
@@ -162,7 +166,7 @@ final class Scrub {
     }
   }
 
-  /** Nothing is read any more; waits for what is, but not for long. */
+  /** Stops the scrub, and waits briefly for the running step. */
   void end() {
     ended = true;
     try {

@@ -7,34 +7,34 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * When which part of a store is read again: everything once in an interval, evenly, while the disk
- * has nothing else to do; where it always has, late rather than never. Has no clock and no disk,
- * and is not thread-safe.
+ * Schedules a scrub so that all data is read once per interval, at an even pace and preferably
+ * while the disk is idle. A busy disk delays the scrub but does not prevent it. Has no clock or
+ * I/O, and is not thread-safe.
  */
 final class ScrubCore {
   /**
-   * So much of an interval a round takes where the disk is idle; the rest is for when it is not.
+   * The fraction of the interval that a round takes on an idle disk. The rest is slack for busy
+   * periods.
    */
   private static final double PART_OF_INTERVAL = 0.75;
 
-  /** A part of what one disk can read. */
+  /** A fraction of one disk's throughput. */
   static final long MOST_BYTES_PER_SECOND = 32L << 20;
 
   static final Duration LONGEST_REST = Duration.ofMinutes(1);
   static final Duration BUSY_REST = Duration.ofSeconds(1);
 
-  /** Each object that could not be read is looked at again so often. */
+  /** How often each damaged object is rechecked. */
   static final Duration LOOK_AGAIN = Duration.ofHours(1);
 
-  /** A disk with more is gone. */
+  /** A disk with more damaged objects has failed as a whole. */
   static final int MOST_DAMAGED = 1000;
 
-  /** What is to be done next. */
   sealed interface Next {
-    /** The objects from a key on. */
+    /** Read the objects from a key on. */
     record Read(byte[] from) implements Next {}
 
-    /** One that could not be read last; it may have been written anew, or a copy be back. */
+    /** Recheck a damaged object. It may have been rewritten, or a replica may have returned. */
     record LookAgain(byte[] object) implements Next {}
 
     record Rest(Duration time) implements Next {}
@@ -47,9 +47,9 @@ final class ScrubCore {
   private long lookedAgainAt;
 
   /**
-   * Goes on where somebody was.
+   * Resumes from the saved progress, if any.
    *
-   * @param now in milliseconds, as everywhere here
+   * @param now in milliseconds, like all times in this class
    */
   ScrubCore(Duration interval, Optional<ScrubNote> at, long now) {
     this.intervalMillis = interval.toMillis();
@@ -64,13 +64,13 @@ final class ScrubCore {
   }
 
   /**
-   * Decides.
+   * Chooses the next action.
    *
-   * @param storedBytes about as many as there are to be read
-   * @param isBusy whether others use the disk
+   * @param storedBytes the approximate amount of data to scrub
+   * @param isBusy whether clients use the disk
    */
   Next next(long now, long storedBytes, boolean isBusy) {
-    if (now < at.begun()) { // the clock was set
+    if (now < at.begun()) { // the clock was set back
       at = new ScrubNote(now, at.next(), at.bytes(), at.before(), at.damaged());
       restsUntil = now;
       lookedAgainAt = now;
@@ -90,7 +90,7 @@ final class ScrubCore {
       at = new ScrubNote(now, Optional.of(new byte[0]), 0, at.bytes(), at.damaged());
     }
     double time = (now - at.begun()) / (double) intervalMillis;
-    long all = Math.max(storedBytes, at.before()); // small files are not in the first one
+    long all = Math.max(storedBytes, at.before()); // the stored bytes exclude small inline files
     double done = at.bytes() / (double) Math.max(at.bytes() + 1, all);
     if (done > time / PART_OF_INTERVAL) {
       return rest((long) ((done * PART_OF_INTERVAL - time) * intervalMillis) + 1);
@@ -105,14 +105,14 @@ final class ScrubCore {
   }
 
   /**
-   * Some objects were read.
+   * Records a finished read.
    *
-   * @param next where to go on; absent where there are no more
-   * @param damaged those of them that are
+   * @param next the key to continue at; empty at the end
+   * @param damaged the damaged objects among those read
    */
   void read(Optional<byte[]> next, long bytes, List<byte[]> damaged, long now) {
     List<byte[]> all = new ArrayList<>(at.damaged());
-    // What was damaged in the round before, and is not any more, is not told for another one.
+    // Drop the previous round's findings for this range, which may have been repaired.
     at.next()
         .ifPresent(
             from ->
@@ -131,7 +131,7 @@ final class ScrubCore {
     restsUntil = now + bytes * 1000 / MOST_BYTES_PER_SECOND;
   }
 
-  /** One is damaged of which that could not be told when it was read. */
+  /** Records an object whose damage was undecided when it was read. */
   void found(byte[] object) {
     List<byte[]> all = new ArrayList<>(at.damaged());
     if (all.size() < MOST_DAMAGED && all.stream().noneMatch(d -> Arrays.equals(d, object))) {
@@ -140,7 +140,7 @@ final class ScrubCore {
     }
   }
 
-  /** The first one of those that could not be read is still so, or is not any more. */
+  /** Records the result of rechecking the first damaged object. */
   void lookedAgain(boolean isDamaged) {
     List<byte[]> left = new ArrayList<>(at.damaged());
     byte[] object = left.removeFirst();

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How far the reading of everything is, as a note beside the segments.
+ * The progress of a scrub, stored in a file next to the segments.
  *
  * <pre>
  *   | format (u8) = 1 | begun (i64) | bytes (i64) | before (i64) | next (key) | objects (u16) | each: key |
@@ -14,10 +14,10 @@ import java.util.Optional;
  * </pre>
  *
  * @param begun when the round began, in milliseconds since 1970
- * @param next key of the first object that is still to be read; absent when all were
- * @param bytes read in this round
- * @param before as many as the round before has read; 0 where there was none
- * @param damaged keys of objects that could not be read
+ * @param next key of the next object to read; empty when the round is complete
+ * @param bytes bytes read in this round
+ * @param before bytes read in the previous round, or 0
+ * @param damaged keys of unreadable objects
  */
 record ScrubNote(long begun, Optional<byte[]> next, long bytes, long before, List<byte[]> damaged) {
   static final String NAME = "scrub";
@@ -45,7 +45,7 @@ record ScrubNote(long begun, Optional<byte[]> next, long bytes, long before, Lis
     out.putShort((short) key.length).put(key);
   }
 
-  /** Absent where a later version wrote it: then all is read again. */
+  /** Returns empty for the format of a newer release, which restarts the scrub. */
   static Optional<ScrubNote> decode(byte[] note) {
     ByteBuffer in = ByteBuffer.wrap(note);
     if (in.get() != FORMAT) {

@@ -10,10 +10,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Reads objects of one copy from its disk, repairs them from peers, and finds what all have lost.
+ * Reads the objects of one replica from its disk, repairs them from peers, and finds those that all
+ * replicas have lost.
  */
 final class ScrubReader {
-  /** To look at an object that has next to nothing costs about as much as a block. */
+  /** Even a nearly empty object costs about as much as reading a block. */
   private static final int LEAST_BYTES = BlockMap.BLOCK_BYTES;
 
   private final StoredCopy copy;
@@ -22,7 +23,7 @@ final class ScrubReader {
   /**
    * Creates a reader.
    *
-   * @param goesOn asked before each object; what was found counts only where it still does
+   * @param goesOn checked before each object; results are valid only while it is true
    */
   ScrubReader(StoredCopy copy, BooleanSupplier goesOn) {
     this.copy = copy;
@@ -30,18 +31,18 @@ final class ScrubReader {
   }
 
   /**
-   * An object that cannot be read.
+   * An unreadable object.
    *
-   * @param place of the first block that is bad
+   * @param place the location of its first bad block
    */
   record Damaged(byte[] key, String place, String how) {}
 
   /**
-   * What some objects are like.
+   * The result for a batch of objects.
    *
-   * @param next the first one behind them; absent where there is none
-   * @param bytes that there were to be read
-   * @param unknown keys of those that are bad here, while a copy that may be good is away
+   * @param next the key to continue at; empty at the end
+   * @param bytes the size of the objects
+   * @param unknown keys of objects that are bad here while a possibly good replica is unreachable
    */
   record Found(
       Optional<byte[]> next,
@@ -58,11 +59,11 @@ final class ScrubReader {
   }
 
   /**
-   * Reads some objects from a key on.
+   * Reads a batch of objects from a key on.
    *
    * @param below blocks from this location on are skipped
    * @param completeTo see {@link BlockRepair}
-   * @param counts told the key of each; those behind one that does not are not looked at
+   * @param counts the scan ends at the first key that it rejects
    */
   Found read(byte[] from, long mostBytes, long below, long completeTo, Predicate<byte[]> counts)
       throws IOException {
@@ -119,7 +120,7 @@ final class ScrubReader {
         : Optional.of(new Damaged(key, "inline-block", "is not what was written"));
   }
 
-  /** For operators. */
+  /** Logs a damaged object, unless this replica's index may lag. */
   void tell(Damaged d) {
     if (copy.role().hasCurrentIndex()) {
       copy.faults().tellOfDamage(ObjectKeys.fileIn(d.key()), name(d.key()), d.place(), d.how());
@@ -140,7 +141,7 @@ final class ScrubReader {
         LEAST_BYTES, (long) BlockMap.decode(record).allocatedBlocks() * BlockMap.BLOCK_BYTES);
   }
 
-  /** Whether an object that was damaged is still there, and nobody knows of a good copy. */
+  /** Whether a damaged object still exists and has no known good replica. */
   boolean isDamaged(byte[] key) throws IOException {
     Found found = read(key, 1, other -> Arrays.equals(key, other));
     if (copy.disk().hasCopies()) { // it may have been found while this node was a follower

@@ -16,18 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads everything that the stores of a node have once in an interval, and checks it: what nobody
- * asks for would otherwise be found bad when the other copies are, too. One thread for all.
+ * Verifies all data of a node once per interval, on one thread. Otherwise damage in cold data would
+ * go unnoticed until the other replicas were bad too.
  */
 public final class Scrubber implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
   /**
-   * What it has found since the start of the process.
+   * The scrub results since the process started.
    *
-   * @param mended places of which a copy was bad, and is as it was written again; by whoever reads
-   * @param damagedObjects cannot be read any more
+   * @param mended locations repaired by the scrub or by any other read
+   * @param damagedObjects objects that are unreadable
    */
   public record Found(long readBytes, long mended, int damagedObjects) {
     public static final Found NOTHING = new Found(0, 0, 0);
@@ -40,10 +40,10 @@ public final class Scrubber implements AutoCloseable {
   private final Set<ObjectStore> stores = ConcurrentHashMap.newKeySet();
   private final AtomicLong readBytes = new AtomicLong();
 
-  /** Of stores that are closed. */
+  /** The repairs in stores that have been closed. */
   private final AtomicLong mendedBefore = new AtomicLong();
 
-  /** Of the node's disk, by others than its own stores. */
+  /** Disk operations that bypass the node's own stores. */
   private final LongAdder uses = new LongAdder();
 
   private final Use use;
@@ -51,10 +51,10 @@ public final class Scrubber implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Begins.
+   * Starts the scrubber's thread.
    *
-   * @param interval zero: nothing is ever read
-   * @param damaged is told of files that a store has lost a part of, whoever finds out
+   * @param interval zero disables scrubbing
+   * @param damaged receives each file with lost data, whichever read detects it
    */
   public Scrubber(Duration interval, InstantSource clock, Consumer<FileId> damaged) {
     this.interval = interval;
@@ -97,7 +97,7 @@ public final class Scrubber implements AutoCloseable {
     }
   }
 
-  /** Nothing of it is read any more; may wait for a moment. */
+  /** Stops scrubbing a replica. May block briefly. */
   public void remove(StoredCopy copy) {
     Scrub scrub = scrubs.remove(copy);
     if (scrub != null) {
@@ -106,7 +106,7 @@ public final class Scrubber implements AutoCloseable {
     }
   }
 
-  /** Somebody uses the node's disk. */
+  /** Records an operation on the node's disk. */
   public void used() {
     uses.increment();
   }
@@ -118,7 +118,7 @@ public final class Scrubber implements AutoCloseable {
         scrubs.values().stream().mapToInt(Scrub::damaged).sum());
   }
 
-  /** Nobody interrupts it: that would close the files that it reads, which are not its own. */
+  /** Must not be interrupted, because that would close the files that it shares with the stores. */
   private void work() {
     try {
       while (!rest(step())) {}
@@ -146,7 +146,7 @@ public final class Scrubber implements AutoCloseable {
   private Duration step(StoredCopy copy, Scrub scrub, boolean isBusy) {
     try {
       return scrub.step(clock.millis(), isBusy, readBytes::addAndGet);
-    } catch (RuntimeException | OutOfMemoryError e) { // the other stores are to be read, too
+    } catch (RuntimeException | OutOfMemoryError e) { // the other stores must still be scrubbed
       if (scrubs.containsKey(copy)) {
         copy.faults().tell(String.valueOf(e), "not everything can be checked: " + e);
         LOG.debug("osd={} event=not-checked", copy.osd(), e);
@@ -159,7 +159,7 @@ public final class Scrubber implements AutoCloseable {
     return a.compareTo(b) < 0 ? a : b;
   }
 
-  /** Returns whether it is to end. */
+  /** Waits, and returns whether the scrubber is closed. */
   private synchronized boolean rest(Duration time) throws InterruptedException {
     if (!closed && time.isPositive()) {
       TimeUnit.NANOSECONDS.timedWait(this, time.toNanos());
@@ -167,7 +167,7 @@ public final class Scrubber implements AutoCloseable {
     return closed;
   }
 
-  /** Nothing is read any more; may wait for a moment. */
+  /** Stops all scrubs. May block briefly. */
   @Override
   public void close() {
     synchronized (this) {

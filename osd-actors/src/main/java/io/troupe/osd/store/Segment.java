@@ -8,27 +8,27 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file of blocks. Blocks are handed out once, from the front; freed ones are punched out.
+ * A segment file. Its blocks are allocated once, in order, and freed by punching holes.
  * Thread-safe.
  */
 final class Segment implements AutoCloseable {
   private final int id;
   private final BlockFile file;
 
-  /** Blocks that an object holds, durably or not. */
+  /** The number of blocks that objects reference, committed or not. */
   private final AtomicInteger live = new AtomicInteger();
 
   private volatile boolean full;
 
-  /** All that the index refers to is in {@link #live}. */
+  /** Whether {@link #live} includes all blocks that the index references. */
   private volatile boolean counted;
 
   private volatile @Nullable IOException failure;
 
   /**
-   * A segment.
+   * Wraps a segment's file.
    *
-   * @param isNew nothing refers to it yet
+   * @param isNew nothing references it yet
    */
   Segment(int id, BlockFile file, boolean isNew) {
     this.id = id;
@@ -44,12 +44,12 @@ final class Segment implements AutoCloseable {
     return file.name();
   }
 
-  /** Nothing is added to it any more. */
+  /** Marks the segment as closed to further allocations. */
   void seal() {
     full = true;
   }
 
-  /** An older segment has been looked for in the whole index. */
+  /** Adds the live blocks that the index scan has found for an older segment. */
   void counted(int blocks) {
     live.addAndGet(blocks);
     counted = true;
@@ -63,7 +63,7 @@ final class Segment implements AutoCloseable {
     return full && counted && live.get() == blocks;
   }
 
-  /** A sync of it failed: it takes nothing any more, and no later sync of it succeeds. */
+  /** Whether a sync has failed. All later writes and syncs then fail too. */
   boolean hasFailed() {
     return failure != null;
   }
@@ -85,7 +85,7 @@ final class Segment implements AutoCloseable {
     file.write(offsetOf(block), data.asByteBuffer());
   }
 
-  /** Fills the whole buffer; what lies behind the end of the file reads as zeros. */
+  /** Fills the whole buffer, with zeros beyond the end of the file. */
   void read(int block, MemorySegment into) throws IOException {
     file.read(offsetOf(block), into.asByteBuffer());
   }
@@ -104,7 +104,7 @@ final class Segment implements AutoCloseable {
     return file.isKnownToHold(offsetOf(block), bytes);
   }
 
-  /** As {@link #read}, but not from the memory of the system. */
+  /** As {@link #read}, but bypasses the page cache. */
   void readFromDisk(int block, MemorySegment into) throws IOException {
     file.readFromDisk(offsetOf(block), into.asByteBuffer());
   }
@@ -114,8 +114,8 @@ final class Segment implements AutoCloseable {
   }
 
   /**
-   * Makes everything written before durable. One at a time: the kernel tells of a failed write-out
-   * once per open file, and whoever forces beside the one who is told must not take it for success.
+   * Makes all earlier writes durable. Calls are serialized, because the kernel reports a failed
+   * write-out once per open file, and a concurrent force could falsely succeed.
    */
   synchronized void force() throws IOException {
     refuseIfFailed();
@@ -135,7 +135,7 @@ final class Segment implements AutoCloseable {
 
   private void refuseIfFailed() throws IOException {
     IOException first = failure;
-    if (first instanceof ServedElsewhereException) { // no fault of the disk: clients ask again
+    if (first instanceof ServedElsewhereException) { // not a disk fault, so clients retry
       throw new ServedElsewhereException(name());
     }
     if (first != null) {

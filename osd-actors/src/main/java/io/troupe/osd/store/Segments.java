@@ -21,11 +21,14 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All segments of the store: hands out blocks, takes them back. Thread-safe. */
+/** Allocates and frees blocks in the segments of a store. Thread-safe. */
 final class Segments implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Segments.class);
 
-  /** What crashes leave behind in older segments was punched at earlier starts. */
+  /**
+   * Only the newest segments are cleaned at a start. Earlier starts have punched the crash
+   * leftovers of older ones.
+   */
   private static final int PUNCHED_AT_START = 32;
 
   /** Begins the write-out of a long write, so that its sync finds little left to do. */
@@ -35,15 +38,14 @@ final class Segments implements AutoCloseable {
   private static final int SMALL_BLOCKS = 16;
 
   /**
-   * Runs that may wait to be given back: who frees more does it himself. A file that was written in
-   * no order has one for each of its blocks, which a delete finds faster than they go.
+   * Beyond this many pending runs, callers reclaim space on their own thread. A randomly written
+   * file has one run per block, and a delete produces them faster than they are punched.
    */
   private static final int MOST_FREED = 16_384;
 
   /**
-   * So many blocks are given back together, as a part of a segment: 1 MiB of 256. A small write
-   * that is written over leaves one: by itself each would cost a message to each copy, and a change
-   * of each disk's file system.
+   * Blocks are reclaimed in batches of this fraction of a segment: 1 MiB of 256. Otherwise each
+   * small overwrite would cost a message and a file system update on every replica.
    */
   private static final int FREED_TOGETHER = 256;
 
@@ -56,11 +58,11 @@ final class Segments implements AutoCloseable {
   private static final int SCATTERED_TOGETHER = 4;
 
   /**
-   * While a large file is cleared, so many segments' worth of blocks may wait for its next steps.
+   * While a large file is purged, this many segments' worth of blocks may wait for its next steps.
    */
   private static final int CLEARED_TOGETHER = 2;
 
-  /** So few holes are punched without waiting for a pause. */
+  /** Up to this many holes are punched without waiting for a pause. */
   private static final int FEW_RUNS = 256;
 
   private static final long AMPLE_BYTES = 4L << 30;
@@ -69,7 +71,7 @@ final class Segments implements AutoCloseable {
   private final Lineage lineage;
   private final int blocksPerSegment;
 
-  /** Small writes go where zeros have been written before, see {@link ObjectStore.Sizes}. */
+  /** The zeros that preallocate blocks for small writes; see {@link ObjectStore.Sizes}. */
   private final MemorySegment zeros;
 
   private final Space space;
@@ -79,12 +81,12 @@ final class Segments implements AutoCloseable {
 
   private final Object collecting = new Object();
 
-  /** Freed, and not given back yet; under the lock above. */
+  /** Blocks that are freed but not yet reclaimed. Guarded by {@code collecting}. */
   private final FreedBlocks collected = new FreedBlocks();
 
   private boolean hasCollectedLately;
 
-  /** Large files that are being cleared, so that more of their blocks follow. */
+  /** Large files that are being purged, so that more of their blocks follow. */
   private final Set<FileId> clearing = new HashSet<>();
 
   private boolean hasClearedLately;
@@ -93,7 +95,7 @@ final class Segments implements AutoCloseable {
 
   private volatile long missingBlocks;
 
-  /** Those of earlier starts have lower numbers. */
+  /** Segments of earlier starts have lower numbers than this. */
   private final int firstNew;
 
   private Segment current;
@@ -106,7 +108,7 @@ final class Segments implements AutoCloseable {
   /** Blocks of the current segment before this one have been written once, with data or zeros. */
   private int preparedBlocks;
 
-  /** Blocks of the current segment before this one are being written out, or are. */
+  /** The write-out of the current segment has been started up to this block. */
   private int writtenOut;
 
   /** A contiguous range of new blocks. */
@@ -121,9 +123,9 @@ final class Segments implements AutoCloseable {
   }
 
   /**
-   * Opens what is there and begins a segment.
+   * Opens the existing segments and creates a new one.
    *
-   * @param background carries out what nobody waits for, one after the other
+   * @param background a serial executor for background work
    */
   Segments(
       BlockDisk disk, Lineage lineage, ObjectStore.Sizes sizes, Space space, Executor background)
@@ -153,7 +155,7 @@ final class Segments implements AutoCloseable {
     }
   }
 
-  /** A number is used once, even where the beginning fails: the file may be there. */
+  /** Never reuses a number, because the file may exist even if its creation fails. */
   private Segment begin() throws IOException {
     int id = nextId++;
     lineage.begins(id);
@@ -166,7 +168,7 @@ final class Segments implements AutoCloseable {
     return s;
   }
 
-  /** Hands out as many blocks as fit behind each other, at least one. */
+  /** Allocates as many of the wanted blocks as fit contiguously, at least one. */
   synchronized Extent allocate(int wanted) throws StoreFailure {
     space.claim((long) wanted * BlockMap.BLOCK_BYTES);
     if (nextBlock == blocksPerSegment || current.hasFailed()) {
@@ -177,7 +179,8 @@ final class Segments implements AutoCloseable {
         throw new StoreFailure(
             StoreFailure.errnoOf(e), "cannot begin a segment: " + e.getMessage(), e);
       }
-      if (lineage.isNearEnd(current.id())) { // others wait for this lock
+      if (lineage.isNearEnd(current.id())) {
+        // in the background, because writers wait for this lock
         int id = current.id();
         background.execute(() -> reserve(id));
       }
@@ -201,7 +204,7 @@ final class Segments implements AutoCloseable {
     return disk.overwrites();
   }
 
-  /** Blocks that are handed out from now on do not lie before that. */
+  /** Returns the lowest location that future allocations can have. */
   long end() {
     return end;
   }
@@ -214,7 +217,7 @@ final class Segments implements AutoCloseable {
     }
   }
 
-  /** Without it the write itself makes the file longer, or says why that cannot be. */
+  /** Best effort: after a failure the write itself extends the file, or reports the error. */
   private void prepare() {
     long bytes =
         Math.min(zeros.byteSize(), (long) (blocksPerSegment - nextBlock) * BlockMap.BLOCK_BYTES);
@@ -227,9 +230,9 @@ final class Segments implements AutoCloseable {
   }
 
   /**
-   * Called behind a write: begins the write-out of the current segment when enough has come
-   * together. It is no sync: that would let the file system commit its journal, which further
-   * writes wait for. What is still being written by others is left for later.
+   * Called after a write. Starts the write-out of the current segment once enough data has
+   * accumulated. A sync would instead commit the file system's journal, and block further writes.
+   * Writes still in progress are left for later.
    */
   synchronized void written() {
     int blocks = nextBlock - writtenOut;
@@ -269,7 +272,7 @@ final class Segments implements AutoCloseable {
     }
   }
 
-  /** Gives blocks back that no index record refers to any more, sooner or later. */
+  /** Frees blocks that the index no longer references. Their space is reclaimed later. */
   void free(Runs blocks) {
     if (blocks.isEmpty()) {
       return;
@@ -284,9 +287,8 @@ final class Segments implements AutoCloseable {
   }
 
   /**
-   * Frees what one step of a truncate or delete has cleared. Until the last step the blocks wait
-   * for the rest of their segments: deleting a segment is much cheaper than punching it piece by
-   * piece.
+   * Frees the blocks of one purge step. Until the last step they wait for the rest of their
+   * segments, because deleting a segment is much cheaper than punching it piece by piece.
    */
   void freeCleared(FileId file, Runs blocks, boolean isLastStep) {
     Runs together;
@@ -346,7 +348,7 @@ final class Segments implements AutoCloseable {
     }
   }
 
-  /** Gives back what has not come to enough for that yet; to be called periodically. */
+  /** Reclaims freed blocks that do not fill a batch. Call it periodically. */
   void giveBackRest() {
     checkSpace();
     Runs rest;
@@ -432,11 +434,11 @@ final class Segments implements AutoCloseable {
   }
 
   /**
-   * After a start: takes what the index referred to then, and gives the rest back.
+   * Applies the live block count after a start, and reclaims the unreferenced space.
    *
-   * @param live blocks that it referred to, by segment
-   * @param newest which these were, in the newest ones
-   * @param kept segments with lower numbers may hold what the index has lost
+   * @param live the number of blocks that the index referenced at the start, by segment
+   * @param newest the referenced blocks of the newest segments
+   * @param kept segments with lower numbers may hold data that the index has lost
    */
   void counted(Map<Integer, Integer> live, Map<Integer, BitSet> newest, int kept) {
     long blocks = 0;
@@ -467,7 +469,7 @@ final class Segments implements AutoCloseable {
     }
   }
 
-  /** How much segments take that may hold what the index has lost. */
+  /** Returns the size of the segments that may hold data which the index has lost. */
   long bytesBelow(int kept) throws IOException {
     long sum = 0;
     for (Segment s : segments.values()) {
@@ -492,12 +494,14 @@ final class Segments implements AutoCloseable {
     }
   }
 
-  /** Blocks that objects hold, durably or not. */
+  /** Returns the number of blocks that objects reference, committed or not. */
   long liveBlocks() {
     return segments.values().stream().mapToLong(Segment::liveBlocks).sum();
   }
 
-  /** Those that others have, and this node had not got yet when it began to serve. */
+  /**
+   * Returns the number of referenced blocks whose segments this node lacked when it began to serve.
+   */
   long missingBlocks() {
     return missingBlocks;
   }

@@ -3,8 +3,8 @@ package io.troupe.osd.store;
 import java.io.IOException;
 
 /**
- * This node does not serve the content any more, which several keep: whoever asks another one may
- * find it done there.
+ * This node is no longer the master of the replica set. The operation may have taken effect, and
+ * should be retried at the next master.
  */
 public final class ServedElsewhereException extends IOException {
   private static final long serialVersionUID = 1L;

@@ -5,12 +5,12 @@ import io.troupe.lsm.StoreException;
 import java.util.Optional;
 
 /**
- * Whether there is content that takes no block: what is so small is in the index alone. As little
- * is there of a file that moves before the MRC knows.
+ * Detects data that occupies no segment block: inline data, and migrating files whose new location
+ * the MRC does not know yet.
  */
 final class SmallContent {
   /**
-   * What was found.
+   * The result of a scan.
    *
    * @param puts see {@link ObjectIndex#puts}
    */
@@ -19,7 +19,7 @@ final class SmallContent {
   private final ObjectIndex index;
   private final Segments segments;
 
-  /** Some seconds ago; empty where that is not known. */
+  /** The last result, which is a few seconds old; empty if it is unknown. */
   private volatile Optional<Found> last = Optional.empty();
 
   SmallContent(ObjectIndex index, Segments segments) {
@@ -27,13 +27,13 @@ final class SmallContent {
     this.segments = segments;
   }
 
-  /** To be called now and then. */
+  /** Scans the index. Call it periodically. */
   void look() {
     if (segments.liveBlocks() > 0) {
       last = Optional.empty();
       return;
     }
-    long puts = index.puts(); // what comes while it looks counts as there
+    long puts = index.puts(); // read first, so that objects added during the scan count
     try (Cursor objects = index.allObjects()) {
       last = Optional.of(new Found(objects.next() || index.needsRecords(), puts));
     } catch (StoreException e) {
@@ -41,7 +41,10 @@ final class SmallContent {
     }
   }
 
-  /** Whether there may be any where no blocks are; empty while that is not known. */
+  /**
+   * Returns whether a store without live blocks may still have data, or empty while that is
+   * unknown.
+   */
   Optional<Boolean> isAny() {
     return last.map(f -> f.isAny() || f.puts() != index.puts());
   }

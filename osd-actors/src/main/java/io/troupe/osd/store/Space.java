@@ -4,8 +4,8 @@ import io.troupe.actors.errors.Errno;
 import java.io.IOException;
 
 /**
- * Free space of the disk, looked up seldom: what is claimed in between is subtracted. Below the
- * reserve no data is taken, so that index commits, truncates and deletes find room.
+ * Refuses data writes that would use the disk's reserve, which is kept for index commits, truncates
+ * and deletes. It queries the free space rarely, and subtracts the bytes claimed in between.
  */
 public final class Space {
   private static final long REFRESH_NANOS = 100_000_000;
@@ -19,9 +19,9 @@ public final class Space {
   private boolean known;
 
   /**
-   * Of a disk.
+   * Creates the guard of a disk.
    *
-   * @param maxReserveBytes that are kept; at most a sixth of it
+   * @param maxReserveBytes the reserve, which is capped at a sixth of the disk
    */
   public Space(BlockDisk disk, long maxReserveBytes) throws IOException {
     this.disk = disk;
@@ -29,9 +29,9 @@ public final class Space {
   }
 
   /**
-   * Data is about to be written.
+   * Claims space for data that is about to be written.
    *
-   * @throws StoreFailure ENOSPC where there is no room, EIO where nobody can tell
+   * @throws StoreFailure ENOSPC if it does not fit, or EIO if the free space is unknown
    */
   public synchronized void claim(long bytes) throws StoreFailure {
     long now = System.nanoTime();
@@ -62,7 +62,7 @@ public final class Space {
     return disk.totalBytes();
   }
 
-  /** What data may still take. */
+  /** Returns the space that is still available for data. */
   long freeBytes() throws IOException {
     return Math.max(0, disk.freeBytes() - reserveBytes);
   }

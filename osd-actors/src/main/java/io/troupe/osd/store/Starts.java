@@ -7,24 +7,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 
 /**
- * Numbers the starts of a store, in the file {@code starts} beside the segments:
+ * Numbers the starts of a store, in the file "starts" next to the segments.
  *
  * <pre>
  *   0                     8        12
  *   | number of start i64 | crc32c |
  * </pre>
  *
- * It is at least the minute of the start: a disk that is somebody's copy, or an earlier state, has
- * other numbers than what has gone on.
+ * <p>The number is at least the minute of the start, so that a cloned or restored disk does not
+ * repeat the numbers of its original.
  */
 record Starts(BlockDisk disk) {
   /** 2026-01-01, in seconds since 1970. */
   private static final long ORIGIN = 1_767_225_600;
 
-  /** Where the note is damaged: clocks go back by less, and nobody starts as often. */
+  /**
+   * Added to the clock if the file is damaged. Neither clock steps nor frequent restarts reach this
+   * far.
+   */
   private static final long AHEAD = TimeUnit.DAYS.toMinutes(7);
 
-  /** There is room for as many more starts, however wrong a clock is. */
+  /** Leaves numbers for a million more starts, however wrong the clock is. */
   private static final long MOST = Ranking.MAX_STARTS - (1 << 20);
 
   private static final String NOTE = "starts";
@@ -46,10 +49,10 @@ record Starts(BlockDisk disk) {
   }
 
   /**
-   * Begins another one.
+   * Records a new start.
    *
-   * @return its number, higher than the last one's
-   * @throws IOException if that cannot be noted, since the disk is full perhaps
+   * @return its number, which is higher than the last one
+   * @throws IOException if it cannot be recorded, for example on a full disk
    */
   long begin(long last, long nowSeconds) throws IOException {
     long number = Math.max(last + 1, minute(nowSeconds));

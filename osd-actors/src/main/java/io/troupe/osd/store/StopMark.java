@@ -7,21 +7,21 @@ import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 
 /**
- * What a store that stopped in order leaves for its next start, in the file {@code stopped} beside
- * the segments: the number under which all that was acknowledged has become durable.
+ * The file "stopped", which a clean shutdown leaves next to the segments. It names the incarnation
+ * whose acknowledged writes are all durable.
  *
  * <pre>
  *   0                 8        12
  *   | incarnation i64 | crc32c |
  * </pre>
  *
- * It counts once: what comes after the next start is not covered by it.
+ * <p>The next start consumes it, because it does not cover later writes.
  */
 record StopMark(BlockDisk disk) {
   private static final String NOTE = "stopped";
   private static final int BYTES = 12;
 
-  /** Takes the mark away, durably, before anybody can write; absent after a crash. */
+  /** Reads and durably removes the marker, before the first write. Returns empty after a crash. */
   OptionalLong take() throws IOException {
     Optional<byte[]> note = disk.readNote(NOTE);
     disk.removeNote(NOTE);
@@ -34,7 +34,7 @@ record StopMark(BlockDisk disk) {
         : OptionalLong.empty();
   }
 
-  /** Nothing that was acknowledged under that number is missing on the disk. */
+  /** Records that all writes acknowledged in this incarnation are durable. */
   void leave(long incarnation) throws IOException {
     ByteBuffer mark = ByteBuffer.allocate(BYTES).putLong(0, incarnation);
     disk.writeNote(NOTE, mark.putInt(8, checksum(mark)).array());

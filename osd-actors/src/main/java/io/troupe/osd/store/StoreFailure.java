@@ -4,7 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.disk.NoSpaceException;
 
-/** A request that the object store cannot carry out; carries the error of the answer. */
+/** A failure of the object store, with the errno for the reply. */
 public final class StoreFailure extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -21,7 +21,7 @@ public final class StoreFailure extends Exception {
     this(errno, message, false);
   }
 
-  /** Stored bytes are not what was written; no later attempt will find them. */
+  /** Reports corrupt data, which no retry will fix. */
   static StoreFailure damage(String message) {
     return new StoreFailure(Errno.EIO, message, true);
   }
@@ -45,7 +45,7 @@ public final class StoreFailure extends Exception {
   }
 
   /**
-   * What a client is told of a failure, however it was wrapped. A busy log or another master is
+   * Maps a possibly wrapped failure to the client's errno. A busy log or a change of master is
    * EBUSY, which clients retry; EIO would make them discard their buffered writes.
    */
   public static Errno errnoOf(Throwable failure) {

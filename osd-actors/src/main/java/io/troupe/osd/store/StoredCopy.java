@@ -9,11 +9,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 
-/** One node's copy of an object store, as healing and scrubbing see it. Thread-safe. */
+/**
+ * The disk, index and peers that recovery and scrubbing use for one node's replica of an object
+ * store. Thread-safe.
+ */
 public final class StoredCopy {
-  /** The copy's place in its replica set. The defaults describe an unreplicated store. */
+  /** The replica's role in its set. The defaults describe an unreplicated store. */
   public interface Role {
-    /** An estimate, by which a scrub is paced. */
+    /** Returns an estimate of the stored bytes, which paces the scrub. */
     long storedBytes();
 
     /** The other copies, the best source first. */

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Counts what a file has on this OSD, synced or not, some objects at a time. What changes meanwhile
- * is seen or not. For the thread of its owner.
+ * Counts a file's objects and blocks on this OSD in steps, synced or not. Concurrent changes may be
+ * missed. Only for the thread of the file's owner.
  */
 public final class Survey {
   private final FileObjects file;
@@ -20,9 +20,9 @@ public final class Survey {
   }
 
   /**
-   * Goes on for some milliseconds.
+   * Scans for a few milliseconds.
    *
-   * @return whether there is more
+   * @return whether objects remain
    * @throws StoreFailure EIO if the index cannot be read
    */
   public boolean step() throws StoreFailure {
@@ -40,7 +40,7 @@ public final class Survey {
     return next != Long.MAX_VALUE;
   }
 
-  /** What was found so far. */
+  /** Returns the totals so far. */
   public ReplicaDescription found() {
     return new ReplicaDescription(
         file.truncateEpoch(), objects, first, blocks * BlockMap.BLOCK_BYTES);

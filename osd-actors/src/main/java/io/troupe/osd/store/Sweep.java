@@ -18,10 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Goes through the records of files at the start, once a day, and where many were deleted: puts
- * deletions {@linkplain DeletedFiles together}, forgets those that are old, and finds files of
- * which a truncate or a delete has left objects, or that move. Some records at a time, on the
- * thread for what nobody waits for. Thread-safe.
+ * Scans the file records at the start, once a day, and after many deletions. It {@linkplain
+ * DeletedFiles compacts} tombstones, expires old ones, and finds files with an unfinished purge or
+ * migration. Runs in steps on the background thread. Thread-safe.
  */
 final class Sweep {
   private static final Logger LOG = LoggerFactory.getLogger(Sweep.class);
@@ -29,14 +28,14 @@ final class Sweep {
   private static final long PERIOD_SECONDS = 86_400;
 
   /**
-   * So many deletions may have a record each before they are put together, or a part of all
-   * records: each is looked at some times for each time that it changes.
+   * A sweep starts after this many deletions, or after a fraction of all records if that is more.
+   * The scan's cost per deletion thus stays constant.
    */
   private static final long MOST_APART = 10_000;
 
   private static final long MOST_APART_PART = 4;
 
-  /** Files that are cleared at a time: each takes a thread of the disk. */
+  /** Each purge occupies a disk thread. */
   private static final int FILES_AT_ONCE = 4;
 
   /** More are found by the next sweep. */
@@ -48,10 +47,10 @@ final class Sweep {
   private long begun = Long.MIN_VALUE;
   private boolean isRunning;
 
-  /** Since the last sweep began. */
+  /** Deletions since the last sweep began. */
   private long deletions;
 
-  /** Records of files that the last sweep came by, and this one. */
+  /** The numbers of file records that the last and the current sweep have scanned. */
   private long seenLast;
 
   private long seenNow;
@@ -67,7 +66,10 @@ final class Sweep {
     }
   }
 
-  /** Files that nobody has open, each once: who leaves one uncleared has it found again. */
+  /**
+   * Returns some unopened files with pending work, each once. A file that is released with work
+   * left is added again.
+   */
   synchronized List<FileId> take() {
     if (!isRunning && isDue()) {
       isRunning = true;
@@ -96,7 +98,7 @@ final class Sweep {
     seenNow += records;
   }
 
-  /** Some records of files. */
+  /** Scans one batch of file records. */
   private void step(byte[] from) {
     byte[] next = from;
     int seen = 0;
@@ -135,8 +137,8 @@ final class Sweep {
   }
 
   /**
-   * Whether a file's record may go, since it is deleted and nobody has it open: content may come
-   * back to this OSD, and then it is a new one. Who opens the file from now on waits.
+   * Locks a file against opens if it is unopened and still deleted. A migration may have brought it
+   * back to this OSD.
    */
   private boolean isStillDeleted(FileId file, CompletableFuture<Void> occupied)
       throws StoreFailure {
@@ -159,7 +161,10 @@ final class Sweep {
     occupied.complete(null);
   }
 
-  /** Some copies of such records: where a repair gave up the others, only these know of a file. */
+  /**
+   * Scans one batch of the records' second copies, which remain if a repair has discarded the
+   * originals.
+   */
   private void copies(byte[] from) {
     byte[] next = from;
     int seen = 0;
@@ -180,7 +185,7 @@ final class Sweep {
     }
   }
 
-  /** Some records of files that were deleted. */
+  /** Scans one batch of compacted tombstones, and deletes the expired ones. */
   private void forget(byte[] from) {
     byte[] next = from;
     int seen = 0;
@@ -216,7 +221,7 @@ final class Sweep {
     return Arrays.copyOf(key, key.length + 1);
   }
 
-  /** The next step sees what this one has changed. */
+  /** Continues after a commit, so that the next step sees its changes. */
   private void after(CompletionStage<Long> commit, Runnable next) {
     var unused =
         commit.whenComplete(

@@ -23,12 +23,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes changes durable: forces the segments that hold the new blocks, then commits the index
- * records. What came while the last group was forced is one group: one force, one commit. A file
- * has at most one commit under way, which bounds the queue by the number of replicas alive, and
- * leaves no two changes of one file whose order could matter. A change for which nothing is to be
- * forced goes to the index at once, but for deletions, which come in thousands and for which no
- * program waits: those that came while others were committed are one commit. Thread-safe.
+ * Makes changes durable by forcing the segments with the new blocks and then committing the index
+ * records. Requests that arrive during a force share the next force and commit. A file has at most
+ * one commit in flight, which bounds the queue by the number of replicas and makes its order
+ * irrelevant.
+ *
+ * <p>A change without segment blocks is committed at once. Deletions are the exception: they come
+ * in thousands and no application waits for them, so those that arrive during one deletion commit
+ * share the next. Thread-safe.
  */
 final class Syncer {
   /** Changes of one file. */
@@ -39,7 +41,7 @@ final class Syncer {
       Durability durability,
       CompletableFuture<Void> done) {}
 
-  /** Collectors that overlap all the time must not hold deletions back for ever. */
+  /** Keeps overlapping bulk deletions from delaying the commit indefinitely. */
   private static final int MAX_HELD = 1024;
 
   private final Segments segments;
@@ -49,14 +51,14 @@ final class Syncer {
   private final Executor deletionThread;
   private final Map<FileId, CompletableFuture<Void>> underWay = new ConcurrentHashMap<>();
 
-  /** The last commit of the index that did not wait for the disk, and the last that did. */
+  /** The sequence numbers of the last unsynced and the last synced index commit. */
   private final AtomicLong lastLogged = new AtomicLong();
 
   private final AtomicLong lastSynced = new AtomicLong();
 
   private final AtomicInteger collectors = new AtomicInteger();
 
-  // Under the lock of this.
+  // Guarded by this.
   private List<Request> waiting = new ArrayList<>();
   private boolean scheduled;
   private boolean closed;
@@ -65,7 +67,9 @@ final class Syncer {
   private boolean grouping;
 
   /**
-   * @param thread one task after the other; they wait for the disk
+   * Creates a committer.
+   *
+   * @param thread a serial executor whose tasks wait for the disk
    * @param deletionThread commits deletions, which must not wait for a sync that needs their space
    */
   Syncer(
@@ -82,12 +86,12 @@ final class Syncer {
   }
 
   /**
-   * Begins to make changes durable.
+   * Starts to make changes durable.
    *
-   * @param dirtySegments hold blocks that the changes refer to and the index does not know yet
-   * @param durability of the index; segments are forced in any case, since an index that knew more
-   *     than they hold would take what is missing for damaged
-   * @throws IllegalStateException if a commit of this file is under way
+   * @param dirtySegments the segments with blocks that the changes add to the index
+   * @param durability applies to the index. Segments are always forced, or indexed blocks that were
+   *     lost would look damaged
+   * @throws IllegalStateException if the file has a commit in flight
    */
   synchronized CompletionStage<Void> submit(
       Set<Integer> dirtySegments, IndexChange change, boolean reclaims, Durability durability) {
@@ -150,7 +154,7 @@ final class Syncer {
     List<Request> group = deletions;
     deletions = new ArrayList<>();
     deleting = true;
-    // Whoever ends a commit may be the log's thread, or hold a lock that submitters wait for.
+    // The completing thread may be the log's, or hold a lock that submitters wait for.
     var unused =
         CompletableFuture.allOf(
                 group.stream().map(Request::done).toArray(CompletableFuture<?>[]::new))
@@ -159,7 +163,7 @@ final class Syncer {
     try {
       commit(group, true);
     } catch (RuntimeException | Error e) {
-      group.forEach(r -> finish(r, e)); // nobody may wait for ever
+      group.forEach(r -> finish(r, e)); // or their callers would hang
       throw e;
     }
   }
@@ -173,12 +177,12 @@ final class Syncer {
     return underWay.containsKey(file);
   }
 
-  /** Whether something that was committed may not be on the disk yet. */
+  /** Whether a completed commit may not be on the disk yet. */
   boolean isBehind() {
     return lastLogged.get() > lastSynced.get();
   }
 
-  /** Has the disk catch up with what was committed. */
+  /** Syncs all completed commits to the disk. */
   CompletionStage<Void> catchUp() {
     return isBehind()
         ? commit(List.of(), true, Durability.SYNC).thenAccept(sequence -> {})
@@ -186,30 +190,29 @@ final class Syncer {
   }
 
   /**
-   * Takes the place of a commit of a file, so that {@link #awaitCommitOf} waits until the future is
-   * done.
+   * Occupies a file's commit slot, so that {@link #awaitCommitOf} waits for the given future.
    *
-   * @return false where one is under way
+   * @return false if a commit is in flight
    */
   boolean occupy(FileId file, CompletableFuture<Void> until) {
     return underWay.putIfAbsent(file, until) == null;
   }
 
-  /** The file may be committed again; who waits for it goes on when the future is done. */
+  /** Frees the file's commit slot. Waiters continue when the future completes. */
   void release(FileId file, CompletableFuture<Void> until) {
     underWay.remove(file, until);
   }
 
-  /** Waits until no commit of the file is under way, however it ends. */
+  /** Waits until no commit of the file is in flight, however it ends. */
   void awaitCommitOf(FileId file) {
     CompletableFuture<Void> commit = underWay.get(file);
     if (commit != null && !commit.isDone()) {
-      CarryingThread.beforeWaiting(); // this thread may be the one that is to carry it out
+      CarryingThread.beforeWaiting(); // the commit may be queued on this thread
       commit.handle((nothing, failure) -> true).join();
     }
   }
 
-  /** Runs an action once the file's commit under way, if any, has ended. */
+  /** Runs an action once the file's commit in flight, if any, has ended. */
   void afterCommitOf(FileId file, Runnable action) {
     CompletableFuture<Void> commit = underWay.get(file);
     if (commit == null) {
@@ -228,16 +231,16 @@ final class Syncer {
     }
     try {
       List<Request> forced = force(group);
-      // What only frees goes in a batch of its own: it is accepted on a full disk.
+      // Changes that only free space get their own batch, which a full disk accepts.
       commit(forced.stream().filter(Request::reclaims).toList(), true);
       commit(forced.stream().filter(r -> !r.reclaims()).toList(), false);
     } catch (RuntimeException | Error e) {
-      group.forEach(r -> finish(r, e)); // nobody may wait for ever
+      group.forEach(r -> finish(r, e)); // or their callers would hang
       throw e;
     }
   }
 
-  /** A segment that cannot be forced fails those who depend on it, and nobody else. */
+  /** Forces the segments. A failure affects only the requests that depend on that segment. */
   private List<Request> force(List<Request> group) {
     Map<Integer, Exception> failures = new HashMap<>();
     for (Request r : group) {
@@ -312,7 +315,7 @@ final class Syncer {
         .thenApply(sequence -> last.accumulateAndGet(sequence, Math::max));
   }
 
-  /** Completed last: who sees it done may begin the next commit of the file. */
+  /** Completes the future last, because its waiter may start the file's next commit. */
   private void finish(Request r, @Nullable Throwable failure) {
     underWay.remove(r.change().file(), r.done());
     if (failure == null) {
@@ -323,9 +326,9 @@ final class Syncer {
   }
 
   /**
-   * Takes nothing more, and waits for what is under way and for the disk.
+   * Refuses new requests, and waits until the running commits are on the disk.
    *
-   * @return false if that did not end in time
+   * @return false if they did not finish in time
    */
   boolean close(long timeout, TimeUnit unit) throws InterruptedException {
     synchronized (this) {
@@ -340,7 +343,7 @@ final class Syncer {
     } catch (TimeoutException e) {
       return false;
     } catch (ExecutionException e) {
-      return false; // the disk did not catch up
+      return false; // the final sync failed
     }
   }
 }

@@ -2,7 +2,10 @@ package io.troupe.osd.store;
 
 import java.util.function.LongSupplier;
 
-/** Whether others use a disk, for work that is to give way to them. Thread-safe; no clock. */
+/**
+ * Detects client activity on a disk, so that background work can yield. Thread-safe; callers pass
+ * the time.
+ */
 public final class Use {
   private static final long BUSY_PER_SECOND = 5;
   private static final long LOOK_MILLIS = 1000;
@@ -13,16 +16,16 @@ public final class Use {
   private boolean busy;
 
   /**
-   * Of a disk that nobody has used so far.
+   * Creates the monitor of an unused disk.
    *
-   * @param uses how often they have by now
+   * @param uses counts the client operations so far
    */
   public Use(LongSupplier uses, long nowMillis) {
     this.uses = uses;
     this.lookedAt = nowMillis;
   }
 
-  /** As it was in the last second, or since the last question if that is longer ago. */
+  /** Whether the disk was busy in the last second, or since the last sample if that is older. */
   public synchronized boolean isBusy(long nowMillis) {
     long millis = nowMillis - lookedAt;
     if (millis < 0 || millis >= LOOK_MILLIS) {

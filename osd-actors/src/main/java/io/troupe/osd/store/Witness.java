@@ -7,17 +7,16 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * What is written down beside the segments, and not in the index, so that a store notices an index
- * that is another one, an empty one, or older than they are.
+ * A file next to the segments, by which a store detects a foreign, empty or outdated index.
  *
  * <pre>
  *   | format (u8) | store uuid (16) | replaced uuid (16) | generation (i64) | marks | crc32c |
  * </pre>
  *
- * @param store drawn by the index when it was made
- * @param replaced that of the index before, which was lost
- * @param generation the index has this one on its disk, or the one behind it
- * @param marks files that may have objects
+ * @param store the random UUID of the index
+ * @param replaced the UUID of the previous index, which was lost
+ * @param generation the index has durably reached this generation or the next
+ * @param marks the inodes that may have objects
  */
 record Witness(UUID store, UUID replaced, long generation, Marks marks) {
   static final String NOTE = "index";
@@ -26,9 +25,9 @@ record Witness(UUID store, UUID replaced, long generation, Marks marks) {
   private static final int FIXED_BYTES = 45;
 
   /**
-   * Absent where there is none, as of a store that an earlier version made.
+   * Returns empty if the file is missing, as in a store of an older release.
    *
-   * @throws IOException if it does not verify: nobody knows then which index belongs here
+   * @throws IOException if it is damaged, which leaves the matching index unknown
    */
   static Optional<Witness> read(BlockDisk disk) throws IOException {
     Optional<byte[]> found = disk.readNote(NOTE);

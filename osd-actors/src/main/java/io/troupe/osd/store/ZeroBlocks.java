@@ -7,7 +7,7 @@ import java.util.BitSet;
 /**
  * Records which blocks of an object really are zeros, among those that have the checksum of zeros.
  * A block that a segment lacks also reads as zeros, so the checksum alone cannot prove that such a
- * block is present. Immutable. Stored behind the runs of a {@link BlockMap}, unless empty:
+ * block is present. Immutable. Stored after the runs of a {@link BlockMap}, unless empty:
  *
  * <pre>
  *   | length (u8) | bitmap of zero blocks | length (u8) | bitmap of other blocks with that checksum |

@@ -25,15 +25,15 @@ final class EmptyingTest {
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final VolumeId VOLUME = new VolumeId(new UUID(1, 2));
 
-  /** Two partitions; a file is gone when somebody has asked for it three times. */
+  /** Has two partitions. A file's migration finishes at the third request. */
   private static final class Mrcs implements Emptying.Mrcs {
     final ConcurrentSkipListSet<Long> files = new ConcurrentSkipListSet<>();
     final Map<Long, Integer> asked = new ConcurrentHashMap<>();
 
-    /** What is refused, and why. */
+    /** Fixed replies, by inode. */
     final Map<Long, Result<ReplicasStatus>> refused = new ConcurrentHashMap<>();
 
-    /** The first question of a round to a partition fails. */
+    /** Whether each round's first request to a partition fails. */
     volatile boolean forgets;
 
     final Set<PartitionId> known = ConcurrentHashMap.newKeySet();
@@ -119,7 +119,7 @@ final class EmptyingTest {
     assertThat(emptying.stays()).isEmpty();
   }
 
-  /** As where another MRC has just taken over. */
+  /** This happens just after an MRC failover. */
   @Test
   void asksAgainWhereTheFirstQuestionFails() {
     files(3);
@@ -159,7 +159,7 @@ final class EmptyingTest {
     assertThat(mrcs.files).containsExactly(2L);
   }
 
-  /** They were on their way to one that has failed. */
+  /** The target of the stalled files has failed. */
   @Test
   void filesThatDoNotGetOnHoldUpNoOthers() {
     files(40);
@@ -181,7 +181,7 @@ final class EmptyingTest {
     impatient.end();
   }
 
-  /** What is being deleted takes a moment. */
+  /** The delay gives pending deletions time to finish. */
   @Test
   void contentThatNoVolumeKnowsIsToldAfterAWhile() {
     Eventually.holds(

@@ -42,14 +42,14 @@ final class DamagedFilesTest {
           List.of(PartitionRecord.first(List.of(new NodeId(new UUID(3, 4))))),
           VolumeRecord.State.ACTIVE);
 
-  /** Each file is in the root directory, and called by its number. */
+  /** Puts each file in the root directory and names it after its inode number. */
   private static final class Mrcs implements DamagedFiles.Mrcs {
     private int unknown;
 
     /**
-     * Makes some.
+     * Creates the fake.
      *
-     * @param unknown how often the volume is not known yet
+     * @param unknown number of initial lookups that do not find the volume
      */
     Mrcs(int unknown) {
       this.unknown = unknown;
@@ -104,7 +104,7 @@ final class DamagedFilesTest {
         () -> lines.stream().anyMatch(l -> l.endsWith("path=\"/f" + inode + "\"")));
   }
 
-  /** A scrub goes on as soon as the store is open. */
+  /** A scrub resumes as soon as the store is open. */
   @Test
   void whatIsFoundBeforeTheDirectoryIsHeardOfIsToldThen() {
     find(7);

@@ -40,7 +40,7 @@ final class NameSearchTest {
 
   private record Entry(long directory, String name, long inode) {}
 
-  /** In the order of their keys. */
+  /** Sorted by key. */
   private static final List<Entry> ENTRIES =
       List.of(
           new Entry(FileId.ROOT_INODE, "other", 100),
@@ -52,7 +52,7 @@ final class NameSearchTest {
   private static final Map<Long, Long> PARENTS =
       Map.of(DIRECTORY, FileId.ROOT_INODE, BELOW, DIRECTORY);
 
-  /** Each looks at one name a time; an entry's cookie is its place in the list. */
+  /** Examines one name per call. An entry's cookie is its position in the list. */
   private static Result<NameFound> find(
       PartitionId partition, long inode, long directory, long cookie) {
     if (directory == 0
@@ -97,7 +97,7 @@ final class NameSearchTest {
     assertThat(asked[0]).isEqualTo(ENTRIES.size() + 2);
   }
 
-  /** An MRC answers nobody else while it looks, and a partition may have a billion names. */
+  /** An MRC serves no other request while it scans, and a partition may have a billion names. */
   @Test
   void mostOfTheTimeIsLeftToOthers() throws InterruptedException {
     long[] busy = {0};

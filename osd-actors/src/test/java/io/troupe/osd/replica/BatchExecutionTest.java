@@ -41,7 +41,7 @@ final class BatchExecutionTest {
   private boolean isLate;
 
   BatchExecutionTest() throws IOException, StoreFailure {
-    store.hold(false); // an open waits for the note of a new inode number
+    store.hold(false); // an open waits until a new inode number is recorded
     store.open(file(FIRST + FILES)).leave();
     root = store.open(file(FileId.ROOT_INODE));
     store.hold(true);

@@ -31,16 +31,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * A move between two simulated OSDs under a client that never pauses. The client writes, appends,
- * punches holes and truncates faster than the network delivers, and none of its calls may fail or
- * wait for long.
+ * A migration between two simulated OSDs under a client that never pauses. The client writes,
+ * appends, punches holes and truncates faster than the network delivers, and none of its calls may
+ * fail or wait for long.
  */
 final class BusyMove implements MovingOsd.Network {
   static final int UNIT = 2048;
   static final int PER_OBJECT = 8;
   private static final FileId FILE = new FileId(new VolumeId(new UUID(7, 8)), 42);
 
-  /** The move's timer ticks every 200 ms, and the network delivers one message per step. */
+  /** The migration's timer ticks every 200 ms, and the network delivers one message per step. */
   static final int STEPS_PER_TICK = 10;
 
   private static final int MAX_WAIT_STEPS = 30 * STEPS_PER_TICK;
@@ -73,7 +73,7 @@ final class BusyMove implements MovingOsd.Network {
     }
   }
 
-  /** The move must finish in its first attempt, with the right data and honest progress. */
+  /** The migration must finish in its first attempt, with the right data and honest progress. */
   static void check(long seed, Rules rules) throws Exception {
     BusyMove move = new BusyMove(seed, rules, 24);
     move.load(2, new int[] {0, 2, 20, 100}[Math.floorMod(seed, 4)]);

@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Moves with a failing target or a damaged source. {@link BusyMove} checks the client's calls. */
+/**
+ * Tests migrations with a failing target or a damaged source. {@link BusyMove} checks the client's
+ * calls.
+ */
 final class MoveFaultsTest {
   private static final int OBJECTS = 24;
 

@@ -37,9 +37,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A file moves between three OSDs, real cores over real object stores, while clients write, read,
- * sync and truncate it, OSDs are killed and lose power, and what they say to each other is lost,
- * late, or comes twice.
+ * Migrates a file between three OSDs, with real cores and object stores, while clients write, read,
+ * sync and truncate it. OSDs are killed and lose power, and messages are lost, delayed or
+ * duplicated.
  */
 final class MoveSimTest {
   private static final int RUNS = 1_500;
@@ -90,15 +90,15 @@ final class MoveSimTest {
     assertThat(fails).isTrue();
   }
 
-  /** What a part of the file may hold. */
+  /** The values that one unit of the file may hold. */
   private static final class Unit {
-    /** The first is on a disk for good, the last was acknowledged last. */
+    /** The first value is durable, and the last is the most recently acknowledged. */
     List<Integer> since = new ArrayList<>(List.of(0));
 
-    /** An OSD that had it has lost what it had in memory. */
+    /** Whether an OSD that had the unit has lost its unsynced data. */
     boolean uncertain;
 
-    /** Is being written, or was and nobody knows. */
+    /** The value of a write that is in flight or whose outcome is unknown. */
     Optional<Integer> pending = Optional.empty();
 
     void saw(int value) {
@@ -133,20 +133,19 @@ final class MoveSimTest {
     private final List<Unit> units = new ArrayList<>();
     private final List<Client> clients = new ArrayList<>();
 
-    /** What is on its way. */
+    /** Messages in flight. */
     private final List<Runnable> wires = new ArrayList<>();
 
-    /** What the MRC knows. */
+    /** The file's location according to the MRC. */
     private OsdId location;
 
-    /** Grows with each change of that. */
+    /** Increases with each change of the location. */
     private int view;
 
     private int epoch;
     private boolean deleted;
     private boolean calm;
 
-    /** Nobody writes any more. */
     private boolean still;
 
     private int number;
@@ -253,13 +252,13 @@ final class MoveSimTest {
       return at == o;
     }
 
-    /** What was not synced may be gone. */
+    /** Records that unsynced data may be lost. */
     private void lost() {
       crashes++;
       units.forEach(u -> u.uncertain = true);
     }
 
-    /** Nothing goes wrong any more, and everything comes to its end. */
+    /** Runs without faults until all work has finished. */
     private void settle() throws Exception {
       for (int left = 100_000; ; left--) {
         boolean more = deliver();
@@ -272,7 +271,7 @@ final class MoveSimTest {
           more |= c.finish();
         }
         replace();
-        if (!more || left % 50 == 0) { // clients ask again and again meanwhile
+        if (!more || left % 50 == 0) { // clients keep retrying meanwhile
           for (MovingOsd o : osds) {
             more |= o.timePasses(true);
             more |= o.timePasses(false);
@@ -315,7 +314,7 @@ final class MoveSimTest {
 
     // ---- the network
 
-    /** Something arrives, or is lost; false if there was nothing. */
+    /** Delivers a random message. Returns false if none is in flight. */
     private boolean deliver() {
       if (wires.isEmpty()) {
         return false;
@@ -328,7 +327,7 @@ final class MoveSimTest {
       return !calm && random.nextInt(12) == 0;
     }
 
-    /** A message, which may be lost, late, or come twice. */
+    /** Sends a message, which may be lost, delayed or duplicated. */
     private void send(Runnable message) {
       if (!isUnlucky()) {
         wires.add(message);
@@ -342,7 +341,7 @@ final class MoveSimTest {
       send(() -> to.take(request));
     }
 
-    /** Answers once: with what comes, or that nothing did. */
+    /** Wraps a callback so that it runs once, with either the reply or a timeout. */
     private Consumer<Result<Long>> once(Consumer<Result<Long>> then) {
       boolean[] answered = {false};
       Consumer<Result<Long>> first =
@@ -352,7 +351,7 @@ final class MoveSimTest {
               then.accept(result);
             }
           };
-      if (!calm) { // most often behind all that is on its way by now
+      if (!calm) { // usually fires after all messages that are now in flight
         wires.add(() -> timeout(first, answered, 12));
       }
       return result -> {
@@ -383,7 +382,7 @@ final class MoveSimTest {
       }
     }
 
-    /** The MRC asks the OSD itself: what has told it that may be late. */
+    /** The MRC verifies the notification with the OSD, because it may be stale. */
     private void told(MovingOsd from, Consumer<Result<Long>> answer) {
       status(
           from,
@@ -395,7 +394,7 @@ final class MoveSimTest {
                       : Result.failed(Errno.EAGAIN, "it has not moved")));
     }
 
-    /** Somebody wants it elsewhere, or asks how far that is. */
+    /** Requests a migration, or polls its progress. */
     private void replicasAreSet() {
       MovingOsd from = osd(location);
       status(
@@ -414,7 +413,7 @@ final class MoveSimTest {
       ask(of, new ReplicaRequest.Move(to, r -> send(() -> then.accept(known, r))));
     }
 
-    /** As the Volume does it, for which what it is told may be late, too. */
+    /** Records a new location as the Volume entity does. The report may be stale. */
     private Result<Long> relocated(int known, OsdId from, OsdId to) {
       if (deleted) {
         return location.equals(from)
@@ -430,13 +429,14 @@ final class MoveSimTest {
       }
       List<Client> open = clients.stream().filter(c -> c.knows(from)).toList();
       if (!open.isEmpty() && !calm && random.nextInt(3) == 0) {
-        open.forEach(c -> c.isGivenUp = true); // they are cut off, and do not know that
+        // the clients are partitioned, and unaware of their eviction
+        open.forEach(c -> c.isGivenUp = true);
         return Result.ok(0L);
       }
       return open.isEmpty() ? Result.ok(0L) : Result.ok(MoveCore.OPEN);
     }
 
-    /** What failed is not carried out later, unless who sent it has died. */
+    /** A transfer that was reported as failed does not run later, unless its sender has died. */
     @Override
     public void copy(MovingOsd from, int life, Others.Copy copy, List<ObjectExport.Range> parts) {
       long bytes = copy.sizeBytes();
@@ -479,7 +479,7 @@ final class MoveSimTest {
       wires.add(() -> osd(where.to()).take(request));
     }
 
-    /** An answer to an object request, as an incarnation. */
+    /** Passes on the reply to an object request as an incarnation. */
     private static final class Answer implements Responder {
       private final java.util.function.BooleanSupplier isWanted;
       private final Consumer<Result<Long>> then;
@@ -524,7 +524,7 @@ final class MoveSimTest {
 
     private boolean isTruncating;
 
-    /** As the File entity does it: while nobody writes. */
+    /** Truncates as the File entity does, while no client writes. */
     private void truncate() {
       if (isTruncating || clients.stream().anyMatch(Client::isBusy)) {
         return;
@@ -558,7 +558,7 @@ final class MoveSimTest {
               result -> answer.accept(result.map(d -> 0L))));
     }
 
-    /** As the reaper does it. */
+    /** Deletes the file as the reaper does. */
     private void delete() {
       Consumer<Result<Long>> answer =
           once(
@@ -572,26 +572,26 @@ final class MoveSimTest {
 
     // ---- clients
 
-    /** Does one thing after the other, and asks again until it is done. */
+    /** Runs one operation at a time, and retries it until it succeeds. */
     private final class Client {
       private final int index;
       private OsdId believes = location;
       private boolean busy;
 
-      /** Its writes that it has not synced, and who has acknowledged them. */
+      /** The client's unsynced writes, and the OSD incarnations that acknowledged them. */
       private final Set<Integer> unsynced = new HashSet<>();
 
       private final Map<OsdId, Set<Long>> acknowledged = new HashMap<>();
       private int crashesBefore;
 
-      /** The MRC took the file for closed: a loss may be told where there was none. */
+      /** The MRC regards the file as closed, so a sync may report a loss that did not happen. */
       private boolean isGivenUp;
 
       Client(int index) {
         this.index = index;
       }
 
-      /** As long as it has the file open that may be so. */
+      /** Whether the client may still contact the given OSD through its open file. */
       boolean knows(OsdId osd) {
         return busy || believes.equals(osd) || acknowledged.containsKey(osd);
       }
@@ -608,11 +608,11 @@ final class MoveSimTest {
           case 0, 1, 2, 3 -> write();
           case 4, 5 -> read(random.nextInt(UNITS));
           case 6 -> sync();
-          default -> believes = location; // it opens the file anew
+          default -> believes = location; // reopens the file
         }
       }
 
-      /** With a handle that is closed nobody comes to the old place. */
+      /** Closes the file, so that the client no longer contacts the old location. */
       boolean finish() {
         boolean changes = !busy && !(believes.equals(location) && acknowledged.isEmpty());
         if (changes) {
@@ -698,7 +698,7 @@ final class MoveSimTest {
             });
       }
 
-      /** It asks the MRC where the file is. */
+      /** Fetches the file's location from the MRC if the error calls for it. */
       private void learnFrom(Result<Long> result) {
         if (result instanceof Result.Failed<Long> f
             && (f.errno() == Errno.EAGAIN || f.errno() == Errno.ESTALE)) {
@@ -721,7 +721,7 @@ final class MoveSimTest {
             result -> {
               busy = false;
               if (result instanceof Result.Ok<Long>) {
-                // Others may have written since; then this says nothing.
+                // The value proves nothing if another client may have written since.
                 Unit u = units.get(unit);
                 if (readAfter[0] == crashes && (unit % CLIENTS == index || still)) {
                   u.saw(found.getLast());

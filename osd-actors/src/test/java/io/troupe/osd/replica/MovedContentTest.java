@@ -31,7 +31,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What {@link MoveSimTest} meets once in 20,000 runs or not at all, step by step. */
+/** Scripted migration cases that {@link MoveSimTest} reaches once in 20,000 runs or never. */
 final class MovedContentTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(7, 8)), 42);
   private static final int OBJECT = 8192;
@@ -57,9 +57,9 @@ final class MovedContentTest {
     run();
   }
 
-  /** Answers at once, but for what a test wants to answer. */
+  /** Delivers each request immediately, unless the test holds it. */
   private final class Network implements MovingOsd.Network {
-    /** To be answered by the test. */
+    /** The sync that the test is holding. */
     private Optional<Runnable> sync = Optional.empty();
 
     private boolean holdsSync;
@@ -67,7 +67,7 @@ final class MovedContentTest {
     /** The next sync finds its OSD busy. */
     private boolean isBusy;
 
-    /** By somebody who may come to the old place. */
+    /** Whether a client that may use the old location has the file open. */
     private boolean isOpen = true;
 
     @Override
@@ -110,7 +110,7 @@ final class MovedContentTest {
     }
   }
 
-  /** As the incarnation, or the place of an append. */
+  /** Records each reply as the incarnation, or as the position of an append. */
   private record Answer(List<Result<Long>> results) implements Responder {
     @Override
     public boolean begin() {
@@ -137,7 +137,7 @@ final class MovedContentTest {
     while (from.step() || to.step()) {}
   }
 
-  /** With all pauses that it makes. */
+  /** Runs both OSDs, including their timers. */
   private void settle() {
     for (int i = 0; i < 100; i++) {
       run();
@@ -146,7 +146,7 @@ final class MovedContentTest {
     }
   }
 
-  /** Where it was written, as the OSD tells. */
+  /** Appends, and returns the position that the OSD reports. */
   private long append(MovingOsd osd, int writer, int offset, byte[] data) {
     ObjectRequest r =
         new ObjectRequest(
@@ -185,7 +185,7 @@ final class MovedContentTest {
 
     network.holdsSync = false;
     network.sync.orElseThrow().run();
-    while (to.step()) {} // it has answered before the truncate is done
+    while (to.step()) {} // the target replies before the truncate commits
     settle();
 
     assertThat(cut).containsExactly(Result.ok(Done.DONE));
@@ -195,7 +195,7 @@ final class MovedContentTest {
     assertThat(to.store.objectsInIndex()).isZero();
   }
 
-  /** Those of two OSDs that drain at the same time may be sent to the same one. */
+  /** Two OSDs that drain at the same time may send their columns to the same target. */
   @Test
   void aPartOfAStripedFileIsNotGivenUpForAnotherOne() {
     append(from, 1, 0, new byte[] {1, 2, 3});
@@ -226,7 +226,7 @@ final class MovedContentTest {
     assertThat(to.store.objectsInIndex()).isEqualTo(1);
   }
 
-  /** Who was cut off while the file was away, and knows it to be here, would read zeros. */
+  /** A client that missed the earlier migration away from this OSD would otherwise read zeros. */
   @Test
   void clientsAreSentAwayFromWhatHasNotCome() {
     append(from, 1, 0, new byte[] {1, 2, 3});
@@ -269,7 +269,7 @@ final class MovedContentTest {
         .isInstanceOfSatisfying(Residence.Gone.class, g -> assertThat(g.number()).isEqualTo(1));
   }
 
-  /** Nobody who writes waits for a slow disk for longer than some seconds at a time. */
+  /** A slow target blocks writers for only a few seconds at a time. */
   @Test
   void writesGoOnWhileTheOtherOsdTakesLongToSync() {
     append(from, 1, 0, new byte[] {1, 2, 3});
@@ -277,7 +277,8 @@ final class MovedContentTest {
     move();
     settleUntilSync();
     append(
-        from, 2, 3, new byte[] {4}); // runs beside the first sync, and makes a second one necessary
+        // runs concurrently with the first sync, and makes a second one necessary
+        from, 2, 3, new byte[] {4});
     network.sync.orElseThrow().run();
     run();
     List<Result<Long>> written = new ArrayList<>();
@@ -304,7 +305,7 @@ final class MovedContentTest {
 
   @Test
   void whatIsAppendedNextBeginsWhereTheFileEndedBefore() {
-    // A block is copied whole, and zeros at the end look like nothing.
+    // Blocks are copied whole, so trailing zeros look like padding.
     assertThat(append(from, 1, 0, new byte[] {1, 2, 0, 0})).isEqualTo(ObjectPosition.of(0, 0));
 
     move();
@@ -315,7 +316,7 @@ final class MovedContentTest {
     assertThat(append(to, 3, 5, new byte[] {3})).isEqualTo(ObjectPosition.of(0, 5));
   }
 
-  /** Else zeros would stay there, or the same would be appended twice. */
+  /** Otherwise the file would have a gap of zeros, or a duplicate append. */
   @Test
   void whoWasToldAPlaceToAppendHasItAtTheNextOsd() {
     long four = ObjectPosition.of(0, 4);
@@ -327,11 +328,14 @@ final class MovedContentTest {
 
     assertThat(append(to, 3, 4, new byte[] {6})).isEqualTo(ObjectPosition.of(0, 5));
     assertThat(append(to, 2, 4, new byte[] {5})).isEqualTo(four);
-    // Its answer was lost.
+    // A retry after a lost reply.
     assertThat(append(to, 1, 0, new byte[] {1, 2, 3, 4})).isEqualTo(ObjectPosition.of(0, 0));
   }
 
-  /** Who was cut off when the file moved may ask the OSD that has forgotten it. */
+  /**
+   * A client that was partitioned during the migration may ask the source, which has forgotten the
+   * file.
+   */
   @Test
   void noHolesAreToldOfAFileThatIsElsewhere() {
     network.isOpen = false;
@@ -350,7 +354,7 @@ final class MovedContentTest {
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.ESTALE));
   }
 
-  /** A client asks for a write again of which the OSD has forgotten all while the file was away. */
+  /** A client replays a write whose history the OSD discarded while the file was elsewhere. */
   @Test
   void oldBytesNeverComeOverWhatWasWrittenElsewhere() throws Exception {
     network.isOpen = false;
@@ -372,7 +376,7 @@ final class MovedContentTest {
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EEXIST));
   }
 
-  /** Its clients write that again, which they can here only. */
+  /** Clients can replay the lost writes only at this OSD, so the file must not migrate yet. */
   @Test
   void aFileThatHasLostWritesStaysAsLongAsAfterAStart() throws Exception {
     SimStore store = new SimStore();

@@ -27,14 +27,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * One OSD of several, with its own disk and log, and the Replica of one file: the real core over
- * the real object store. It may be killed, lose power, or stop the Replica in order.
+ * A simulated OSD for migration tests, with its own disk and log. It runs one file's real core over
+ * the real object store, and can be killed, lose power, or stop the replica cleanly.
  */
 final class MovingOsd {
   private static final OsdSettings SETTINGS =
       new OsdSettings(1 << 20, 0, 1 << 20, Duration.ofSeconds(5), 4, 50, 10, Duration.ofSeconds(3));
 
-  /** What carries questions and bytes between OSDs. */
+  /** Carries requests and data between OSDs. */
   interface Network {
     void ask(MovingOsd from, int life, long ticket, Question question);
 
@@ -56,7 +56,7 @@ final class MovingOsd {
   private boolean timer;
   private boolean moveTimer;
 
-  /** How long the timer of a move really takes. */
+  /** How long the timer of a migration really takes. */
   Duration moveTick = Duration.ofMillis(200);
 
   private boolean stopping;
@@ -82,7 +82,7 @@ final class MovingOsd {
   }
 
   private FileObjects open() throws StoreFailure {
-    store.hold(false); // the file may have to be noted first
+    store.hold(false); // the inode number may have to be recorded first
     FileObjects opened = store.open(file);
     store.hold(true);
     return opened;
@@ -138,7 +138,7 @@ final class MovingOsd {
     core.take(request);
   }
 
-  /** The request that a question of this OSD becomes at the target. */
+  /** Converts a migration request of this OSD to the request that the target receives. */
   ReplicaRequest requestFor(Question question, Consumer<Result<Long>> answer) {
     Consumer<Result<Done>> done = result -> answer.accept(result.map(d -> 0L));
     return switch (question) {
@@ -156,7 +156,7 @@ final class MovingOsd {
     };
   }
 
-  /** Of a life that is over nobody hears. */
+  /** Delivers an event, unless the core that it is meant for has been replaced. */
   void tell(int ofLife, Consumer<ReplicaCore> event) {
     if (ofLife == life) {
       event.accept(core);
@@ -256,9 +256,9 @@ final class MovingOsd {
     public void gaveUp(int lost) {}
   }
 
-  // ---- what happens to it
+  // ---- simulation steps
 
-  /** Something that was left to others is done; false if there is nothing. */
+  /** Runs one pending task. Returns false if there is none. */
   boolean step() {
     Deque<Runnable> next =
         events.isEmpty() || (!reads.isEmpty() && random.nextBoolean()) ? reads : events;
@@ -270,7 +270,7 @@ final class MovingOsd {
     return store.runSync() || store.commit() || store.runBackground();
   }
 
-  /** The disk and the log do something. */
+  /** Runs one step of the disk or the log. */
   void disk() {
     switch (random.nextInt(3)) {
       case 0 -> store.runSync();
@@ -293,12 +293,12 @@ final class MovingOsd {
     return true;
   }
 
-  /** What is left to be done is looked for, once a day. */
+  /** Advances the time by a day and runs the background sweep. */
   void sweep() {
     store.pass(Duration.ofDays(1));
     while (store.runBackground()) {}
     List<FileId> ignored = store.toBeCleared();
-    store.hold(false); // the first thing that it has done in the background waits for the log
+    store.hold(false); // the first background task waits for the log
     store.runBackground();
     store.hold(true);
   }
@@ -308,7 +308,7 @@ final class MovingOsd {
     core.stop();
   }
 
-  /** Where it has stopped the next one comes; whether what it had in memory is lost. */
+  /** Replaces a core that has stopped, and returns whether unsynced data was lost. */
   boolean replaceIfAtRest() throws Exception {
     if (!stopping || !core.isAtRest()) {
       return false;

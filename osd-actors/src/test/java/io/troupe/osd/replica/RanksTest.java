@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Which writes are taken again after an OSD has lost what it had not synced. */
+/** Tests which replays are accepted after an OSD has lost unsynced writes. */
 final class RanksTest {
   private Instant now = Instant.EPOCH;
   private final Ranking ranking = new Ranking(1000, true, () -> now);
@@ -143,7 +143,7 @@ final class RanksTest {
 
   @Test
   void whoseAppendHasItsPlaceFromAnEarlierAttemptIsNotRefused() {
-    file.written(0, 0, 100, true); // the answer was lost
+    file.written(0, 0, 100, true); // the reply was lost
     sync();
     long second = file.written(0, 0, 100, true);
     crash();

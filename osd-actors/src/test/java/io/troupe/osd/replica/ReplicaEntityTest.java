@@ -93,7 +93,7 @@ final class ReplicaEntityTest {
     done.expectMessage(Duration.ofSeconds(60), Result.ok(Done.DONE));
   }
 
-  /** An answer: bytes, or an errno. */
+  /** Records a reply: data or an errno. */
   private static final class Answered implements Responder {
     @Override
     public boolean begin() {
@@ -182,14 +182,14 @@ final class ReplicaEntityTest {
         .isInstanceOfSatisfying(Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(errno));
   }
 
-  /** Everything but what was synced is gone, and the entity is started anew. */
+  /** Discards all unsynced data and restarts the entity. */
   private void crash() throws IOException {
     kit.stop(replica);
     store.losePower();
     replica = start(Runnable::run);
   }
 
-  /** What it would send him to may be old by now: the next one may have written. */
+  /** The redirect could point to stale blocks, because the next master may have written. */
   @Test
   void whoServesNoMoreSendsNoReaderToAnother() throws Exception {
     write(0, 0, 0, 1, 1).ok();
@@ -314,7 +314,7 @@ final class ReplicaEntityTest {
     Answered late = write(0, 0, 1, 9);
     Answered next = write(1, 0, 2, 3);
     truncate.expectNoMessage(A_MOMENT);
-    assertOk(truncate(0, 0)); // who only asks whether it is there does not wait for the disk
+    assertOk(truncate(0, 0)); // a liveness probe does not wait for the disk
     assertThat(store.heldCommits()).isEqualTo(1);
     assertThat(late.errno).isNotDone();
 
@@ -463,7 +463,7 @@ final class ReplicaEntityTest {
     assertThat(read(0, 0, 2).truncateEpoch.get(60, TimeUnit.SECONDS)).isEqualTo(3);
   }
 
-  /** Who writes all the time must not keep it from ever being at rest. */
+  /** A continuous writer must not keep the entity from stopping. */
   @Test
   void whileItStopsItTakesSyncsAndNoWrites() throws Exception {
     write(0, 0, 0, 1).ok();
@@ -491,7 +491,7 @@ final class ReplicaEntityTest {
     assertThat(store.isSynced()).isTrue();
   }
 
-  /** Entities are stopped by the thousand when there are too many: nobody waits for that. */
+  /** Entities are passivated by the thousand, and no client waits for their syncs. */
   @Test
   void aStopLeavesItToALaterSyncOfTheDisk() throws Exception {
     write(0, 0, 0, 1).ok();
@@ -603,16 +603,16 @@ final class ReplicaEntityTest {
     assertThat(store.isSynced()).isTrue();
   }
 
-  /** Or the commit that is tried again grows until the log does not take it at all. */
+  /** Otherwise the retried commit would grow until it is too large for the log. */
   @Test
   void changedObjectsHaveABoundWhereTheLogIsBusy() throws Exception {
     store.refuse(Optional.of(StoreException.Kind.OVERLOADED));
     int most = 2 * SETTINGS.maxDirtyObjects();
     List<Answered> writes = new ArrayList<>();
-    write(0, 0, 0, 1).ok(); // it has been started
+    write(0, 0, 0, 1).ok(); // waits until the entity has started
     for (int o = 0; o < 2 * most; o++) {
       writes.add(write(0, o, 0, 1));
-      done.expectNoMessage(Duration.ofMillis(10)); // some attempts lie between
+      done.expectNoMessage(Duration.ofMillis(10)); // lets some retries run
     }
     assertThat(writes.stream().filter(w -> w.bytes.isDone())).hasSizeBetween(1, most);
 

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * An OSD with some files, its real core and object store, and clients: over a disk that loses
- * power, fails, is full or stands still, and a log that is busy, one step at a time on one thread.
+ * Simulates clients and an OSD with the real core and object store, step by step on one thread. The
+ * disk loses power, fails, fills up or hangs, and the log is overloaded.
  */
 final class ReplicaSimTest {
   private static final int RUNS = 10_000;
@@ -26,12 +26,12 @@ final class ReplicaSimTest {
   private static final int FILES = 2;
   private static final int PREPARED = 4;
 
-  /** Blocks of small writes that may wait in memory: none, few, as many as there come. */
+  /** Limits of inline blocks in memory: none, a few, and practically unlimited. */
   private static final int[] INLINE_BLOCKS = {0, 5, 1000};
 
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 8));
 
-  /** What the OSD relies on. */
+  /** The safety rules that the OSD relies on. */
   enum Rule {
     SEGMENTS_ARE_SYNCED,
     COMMITS_ARE_SYNCED,
@@ -62,8 +62,8 @@ final class ReplicaSimTest {
     private int number;
 
     /**
-     * Blocks whose commit failed are given back by the next start. Where that has an older index,
-     * what they held is there for it.
+     * Whether a failed commit may have leaked blocks. The next start frees them, but an outdated
+     * index could still read them.
      */
     private boolean mayLeak;
 
@@ -94,7 +94,7 @@ final class ReplicaSimTest {
     }
 
     private SimFile newFile() throws Exception {
-      store.hold(false); // a new file may have to be noted first
+      store.hold(false); // a new inode number may have to be recorded first
       SimFile file = new SimFile(store, new FileId(VOLUME, nextInode++), random, waitsForReads);
       store.hold(true);
       return file;
@@ -128,7 +128,7 @@ final class ReplicaSimTest {
         case 10 -> f.truncate();
         case 11 -> {
           if (f.isDeleted()) {
-            mayLeak = true; // a commit under way is left to itself
+            mayLeak = true; // abandons any commit in flight
             f.leave();
             files.set(i, newFile());
           } else if (random.nextInt(3) == 0) {
@@ -190,7 +190,7 @@ final class ReplicaSimTest {
       store.hold(true);
     }
 
-    /** Nothing goes wrong any more, and everything comes to its end. */
+    /** Runs without faults until all work has finished. */
     private void settle() throws Exception {
       store.heal();
       for (boolean more = true; more; ) {
@@ -213,7 +213,7 @@ final class ReplicaSimTest {
     }
 
     private void assertNothingLeaked() {
-      // What is prepared and not used yet is given back at the next start.
+      // Unused preallocated blocks are freed at the next start.
       assertThat(store.unknownBlocks())
           .as("blocks on the disk that nobody needs")
           .isBetween(0L, (long) prepared * store.segments());
@@ -231,9 +231,9 @@ final class ReplicaSimTest {
       assertThat(store.inlineBlocksHeld()).isZero();
     }
 
-    /** Of files that were deleted, and nobody asks for any more. */
+    /** Purges the objects of deleted files that have no entity. */
     private void clearWhatWasLeft() throws Exception {
-      List<FileId> left = store.toBeCleared(); // looks for them
+      List<FileId> left = store.toBeCleared(); // starts the search
       settle();
       for (left = store.toBeCleared(); !left.isEmpty(); left = store.toBeCleared()) {
         for (FileId id : left) {
@@ -246,7 +246,6 @@ final class ReplicaSimTest {
       }
     }
 
-    /** The store starts with an index of before. */
     private void forget() throws Exception {
       files.forEach(f -> f.sync(false));
       settle();
@@ -257,7 +256,9 @@ final class ReplicaSimTest {
       assertRightOrRefused();
     }
 
-    /** A repair gives up a part of the index, while some of what was cut off is still there. */
+    /**
+     * Discards a part of the index, as a repair does, while truncated objects are not yet purged.
+     */
     private void repair() throws Exception {
       files.forEach(SimFile::truncate);
       boolean inOrder = random.nextBoolean();

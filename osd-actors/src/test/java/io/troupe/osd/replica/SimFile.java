@@ -30,9 +30,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * One file on a simulated OSD: the core over the real object store, clients that ask it, and what
- * the file has to hold by what they were answered. Content is written in units of half a KiB, each
- * full of one number.
+ * One file on a simulated OSD: its core over the real object store, its clients, and a model of the
+ * data that their replies imply. Data is written in units of 512 bytes, each filled with one
+ * number.
  */
 final class SimFile {
   static final int UNIT = 512;
@@ -45,7 +45,7 @@ final class SimFile {
   private static final ReplicaLocation LOCATION =
       new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(SimStore.OSD));
 
-  /** What a file holds. */
+  /** The modelled state of the file. */
   record State(int[] units, int epoch, boolean deleted) {
     State written(int from, int count, int number) {
       int[] changed = units.clone();
@@ -75,7 +75,7 @@ final class SimFile {
   /** A state that a commit may have made durable. */
   private record Possible(long version, State state) {}
 
-  /** A truncate or a delete that was asked for, and what the file is after it. */
+  /** A requested truncate or delete, and its effect on the model. */
   private record Cut(int epoch, int keptUnits, boolean deletes) {
     State after(State s) {
       return deletes ? s.removed() : epoch > s.epoch() ? s.truncated(epoch, keptUnits) : s;
@@ -95,7 +95,7 @@ final class SimFile {
   private State now;
   private long version;
 
-  /** What has to be there after the end of the process, and after a loss of power. */
+  /** The oldest versions that are acceptable after a process crash and after a power loss. */
   private long processKeeps;
 
   private long diskKeeps;
@@ -116,7 +116,7 @@ final class SimFile {
     this.core = begin();
   }
 
-  /** Nobody of an earlier life calls back. */
+  /** Starts a new core and drops the callbacks of the previous one. */
   private ReplicaCore begin() {
     events.clear();
     reads.clear();
@@ -131,7 +131,7 @@ final class SimFile {
     return core;
   }
 
-  /** What the core leaves to others. */
+  /** Queues the core's effects as simulation events. */
   private final class Around implements ReplicaCore.Surroundings {
     private final int life;
 
@@ -196,7 +196,7 @@ final class SimFile {
 
     @Override
     public void failed(Throwable why) {
-      damaged = true; // reads under way may miss what the disk has dropped
+      damaged = true; // reads in flight may miss what the disk has dropped
       later(SimFile.this::stop);
     }
 
@@ -204,9 +204,9 @@ final class SimFile {
     public void gaveUp(int lost) {}
   }
 
-  // ---- what happens to the core
+  // ---- simulation steps
 
-  /** Something that was left to others is done; false if there is nothing. */
+  /** Runs one pending task. Returns false if there is none. */
   boolean step() {
     Deque<Runnable> next =
         events.isEmpty() || (!reads.isEmpty() && random.nextBoolean()) ? reads : events;
@@ -217,7 +217,7 @@ final class SimFile {
     return event != null;
   }
 
-  /** The timer goes off, if there is one. */
+  /** Fires the timer, if it is set. */
   boolean timePasses() {
     boolean due = timer;
     if (due) {
@@ -232,7 +232,7 @@ final class SimFile {
     core.stop();
   }
 
-  /** Where it has stopped, the next one comes. */
+  /** Replaces the core if it has stopped. */
   void replaceIfAtRest() throws StoreFailure {
     if (stopping && core.isAtRest()) {
       long before = objects.incarnation();
@@ -242,7 +242,7 @@ final class SimFile {
     }
   }
 
-  /** The machine or the process was started anew. */
+  /** Reopens the file after the machine or the process has restarted. */
   void crashed(boolean lostPower) throws StoreFailure {
     reopen(lostPower ? diskKeeps : processKeeps, objects.incarnation(), true);
   }
@@ -254,7 +254,7 @@ final class SimFile {
     for (Possible p : possible) {
       known |= p.version() >= atLeast && p.state().is(found);
     }
-    // In order, what was written since the last commit is there, too.
+    // A clean stop also preserves the writes since the last commit.
     assertThat(known || (!crashed && found.is(now)))
         .as(
             "%s is as it never was, or should not be any more: %s, from version %s on %s",
@@ -267,7 +267,7 @@ final class SimFile {
     version++;
     possible.add(new Possible(version, now));
     processKeeps = version;
-    if (crashed) { // a stop in order leaves it to the next sync what the disk has
+    if (crashed) { // a clean stop leaves the disk flush to the next sync
       diskKeeps = version;
     }
     begin();
@@ -297,14 +297,14 @@ final class SimFile {
     return found;
   }
 
-  // ---- what clients ask
+  // ---- client requests
 
   private void take(ReplicaRequest request) {
     unanswered++;
     core.take(request);
   }
 
-  /** What a request came to, for a client that has not given it up. */
+  /** Receives the result of a request that the client has not abandoned. */
   private interface Outcome {
     void ok(MemorySegment bytes, long incarnation);
 
@@ -417,7 +417,7 @@ final class SimFile {
             } else if (errno == Errno.EIO) {
               lookAtFailed(unit, count, number);
             } else {
-              assertThat(errno).as(detail).isEqualTo(Errno.ENOSPC); // nothing of it may stay
+              assertThat(errno).as(detail).isEqualTo(Errno.ENOSPC); // the write must have no effect
             }
           }
         });
@@ -518,7 +518,7 @@ final class SimFile {
     cuts.remove(cut);
     boolean changes = cut.deletes() ? !now.deleted() : cut.epoch() > now.epoch();
     if (result instanceof Result.Ok<Done> && changes) {
-      // That there was nothing to delete need not wait for the disk.
+      // Deleting a file without data need not be synced.
       boolean isDurable = !cut.deletes() || Arrays.stream(now.units()).anyMatch(u -> u != 0);
       now = cut.after(now);
       version++;
@@ -538,13 +538,13 @@ final class SimFile {
     core.left();
   }
 
-  // ---- what is to be true
+  // ---- invariants
 
   boolean isDeleted() {
     return now.deleted();
   }
 
-  /** With nothing under way: everybody was answered, and the file is as they were told. */
+  /** Asserts, while idle, that every request has a reply and that the file matches the model. */
   void assertSettled() throws StoreFailure {
     assertThat(unanswered).as("requests without an answer").isZero();
     assertThat(objects.isToBeCleared()).isFalse();
@@ -553,10 +553,7 @@ final class SimFile {
     }
   }
 
-  /**
-   * Over an index that has forgotten something: once more truncated, the file takes what comes
-   * behind that.
-   */
+  /** Checks that, with an incomplete index, the file accepts writes beyond a new truncate. */
   void truncateAndWriteAnew() throws StoreFailure {
     objects = store.open(id);
     if (objects.isDeleted()) {
@@ -577,7 +574,7 @@ final class SimFile {
     committed(objects.sync(Durability.SYNC));
   }
 
-  /** What was cut off goes from the index. */
+  /** Purges the truncated objects from the index. */
   void clear() throws StoreFailure {
     objects = store.open(id);
     while (objects.isToBeCleared()) {
@@ -591,7 +588,7 @@ final class SimFile {
     objects.committed();
   }
 
-  /** Over an index that has forgotten something: what is not right is an error. */
+  /** Asserts that, with an incomplete index, each object reads correctly or fails with EIO. */
   void assertRightOrRefused() {
     for (int o = 0; o < OBJECTS; o++) {
       try {

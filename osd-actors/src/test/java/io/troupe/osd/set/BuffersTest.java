@@ -8,7 +8,7 @@ import java.lang.foreign.MemorySegment;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Who finds no memory waits: nothing of it may get lost. */
+/** Callers block on an empty pool, so no buffer may leak. */
 @Timeout(60)
 final class BuffersTest {
   private static final int MOST = 4;

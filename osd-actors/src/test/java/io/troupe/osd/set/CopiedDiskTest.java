@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A set of three, of which the other two do as they are told here. */
+/** Tests the master's disk in a set of three, with two scripted members. */
 @Timeout(60)
 class CopiedDiskTest {
   private static final int BLOCK = 4096;
@@ -107,7 +107,7 @@ class CopiedDiskTest {
     for (int i = 0; i < 5; i++) {
       file.write((long) i * BLOCK, ByteBuffer.wrap(new byte[BLOCK]));
     }
-    file.write(9 * BLOCK, ByteBuffer.wrap(new byte[BLOCK])); // does not lie behind them
+    file.write(9 * BLOCK, ByteBuffer.wrap(new byte[BLOCK])); // not adjacent to the earlier writes
     file.write(10 * BLOCK, ByteBuffer.wrap(new byte[30 * BLOCK]));
 
     assertThat(others.writes.get(C)).containsExactly("0+20480", "36864+4096", "40960+122880");
@@ -127,7 +127,7 @@ class CopiedDiskTest {
     file.punch(BLOCK, BLOCK);
 
     assertThat(others.writes.get(C)).containsExactly("0+8192");
-    assertThat(others.freed).isEmpty(); // else it may get there first
+    assertThat(others.freed).isEmpty(); // or the free could overtake the write
     others.answers.complete(1L);
     assertThat(others.freed).containsExactlyInAnyOrder(B, C);
   }
@@ -145,7 +145,7 @@ class CopiedDiskTest {
   void whatWentToNobodyIsNotSynced() throws IOException {
     file.write(0, ByteBuffer.wrap(new byte[BLOCK]));
 
-    file.close(); // by who waits no longer for syncs
+    file.close(); // as a shutdown does that stops waiting for syncs
 
     assertThatThrownBy(file::force).isInstanceOf(IOException.class);
   }
@@ -226,17 +226,18 @@ class CopiedDiskTest {
     final Map<NodeId, List<String>> writes = new HashMap<>();
     final List<NodeId> freed = new ArrayList<>();
 
-    /** To writes. */
     CompletableFuture<Long> answers = CompletableFuture.completedFuture(1L);
 
     Optional<NodeId> fails = Optional.empty();
     Optional<NodeId> breaks = Optional.empty();
     Duration delaysSync = Duration.ZERO;
 
-    /** Has no vote any more when it has answered. */
+    /** This member loses its vote once it has answered a sync. */
     Optional<NodeId> leavesAfterSync = Optional.empty();
 
-    /** So often nobody knows who votes: who has left counts again. */
+    /**
+     * The number of calls for which the voters are unknown, and the leaving member counts again.
+     */
     int guesses;
 
     Optional<NodeId> slow = Optional.empty();

@@ -23,7 +23,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which copies of sets a node has, and by what they are known. */
+/** Tests how a node creates, identifies and deletes its replicas of sets. */
 final class CopiesTest {
   private static final int THREADS = 4;
 
@@ -61,7 +61,7 @@ final class CopiesTest {
     FileBlockDisk.in(dir.resolve("left-5-1")).writeNote("copy", new byte[8]);
 
     LeftCopies left = LeftCopies.in(dir, Set.of(3));
-    assertThat(dir.resolve("4")).doesNotExist(); // it may be begun anew at once
+    assertThat(dir.resolve("4")).doesNotExist(); // so the node can rejoin at once
     left.delete();
 
     try (var there = Files.list(dir)) {
@@ -74,7 +74,10 @@ final class CopiesTest {
     return new OsdSet(number, PartitionRecord.first(List.of(new NodeId(new UUID(0, 1)))));
   }
 
-  /** Else a node whose store was repaired once would never begin one: nobody could serve it. */
+  /**
+   * Otherwise a node whose store was once repaired would never bootstrap a set, which would then
+   * have no master.
+   */
   @Test
   void aSetThatIsMadeWhileTheNodeRunsIsNew() {
     ListedSets listed = new ListedSets();

@@ -14,13 +14,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** What whoever commits to a set hears, after attempts with any outcome. */
+/** Tests the result of a commit to a set after attempts with various outcomes. */
 final class ProposalTest {
   private static final long LATER = 60_000_000_000L;
 
   private boolean isOver;
 
-  /** Attempts fail so, one after the other; then one succeeds. */
+  /** Runs a proposal whose attempts fail in the given ways, after which one succeeds. */
   private CompletableFuture<Long> outcome(long limitNanos, ProposalException.Kind... kinds) {
     Deque<ProposalException.Kind> left = new ArrayDeque<>(List.of(kinds));
     Proposal.Log log =

@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** By which copy a read is answered. */
+/** Tests which replica serves a read. */
 final class ReadSharingTest {
   private static final int BYTES = 1 << 20;
   private static final NodeId ONE = new NodeId(new UUID(0, 1));
@@ -21,7 +21,7 @@ final class ReadSharingTest {
   private static final int ANOTHER = 8;
 
   private final ReadSharing sharing = new ReadSharing(true);
-  private long now = -1L << 60; // as System.nanoTime may be
+  private long now = -1L << 60; // System.nanoTime may be negative
 
   private Optional<NodeId> read(ReadSharing by, int client, long near, NodeId... whole) {
     now += 1_000_000;
@@ -92,7 +92,7 @@ final class ReadSharingTest {
     assertThat(there.forOthers()).isEqualTo(3);
   }
 
-  /** One thread takes in all requests of the OSD. */
+  /** One thread receives all requests of the OSD. */
   @Test
   void whoTakesRequestsInDoesNotWaitForWhoLooksForCopies() {
     Optional<ReadSharing.Choice> choice =

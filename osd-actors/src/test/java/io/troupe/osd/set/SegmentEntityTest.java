@@ -118,7 +118,7 @@ final class SegmentEntityTest {
     return by;
   }
 
-  /** What a client that was sent here gets. */
+  /** Reads as a redirected client does. */
   private CompletableFuture<MemorySegment> read(long load) {
     return ask(
         segment,
@@ -193,7 +193,7 @@ final class SegmentEntityTest {
     assertThat(mark(next, next.marked(10))).isCompletedExceptionally();
   }
 
-  /** A reader may come for what was deleted since he was sent: that is not to come back. */
+  /** A segment may be deleted after a redirect, and the read must not recreate it. */
   @Test
   void aReaderBeginsNoSegment() throws Exception {
     assertThat(read(1)).failsWithin(LIMIT);
@@ -205,7 +205,7 @@ final class SegmentEntityTest {
     assertThat(read(0)).as("it has more to do than who sent him").failsWithin(LIMIT);
   }
 
-  /** Who checks all content would else take the disk for idle. */
+  /** Otherwise the scrubber would regard the disk as idle. */
   @Test
   void aReaderUsesTheDisk() throws Exception {
     assertThat(write().get(30, TimeUnit.SECONDS)).isEqualTo(5);
@@ -213,7 +213,7 @@ final class SegmentEntityTest {
     assertThat(uses).hasValue(2);
   }
 
-  /** By this node, while it served the set. */
+  /** This node may have created the segment while it was master. */
   @Test
   void writesToWhatWasBegunSinceAReaderCame() throws Exception {
     assertThat(read(1)).failsWithin(LIMIT);
@@ -226,7 +226,7 @@ final class SegmentEntityTest {
     assertThat(probe.receiveMessage(LIMIT)).isInstanceOf(Result.Failed.class);
   }
 
-  /** Its logs, and those of others, have to find room however much a copy is to get. */
+  /** The node's logs need space, however large a replica grows. */
   @Test
   void takesNothingOfWhatTheNodeNeedsItself() throws Exception {
     disk.leave(RESERVE);
@@ -236,7 +236,7 @@ final class SegmentEntityTest {
     assertThat(write().get(30, TimeUnit.SECONDS)).isEqualTo(5);
   }
 
-  /** The next entity of the segment would take what is lost for synced. */
+  /** Otherwise the segment's next entity would regard lost writes as synced. */
   @Test
   void whoIsStoppedDuringASyncTellsHowItEnded() throws Exception {
     assertThat(write().get(30, TimeUnit.SECONDS)).isEqualTo(5);
@@ -285,7 +285,7 @@ final class SegmentEntityTest {
     messages.forEach(other::tell);
 
     other.tell(new ReplicaCommand.SyncOf(new OsdId(new UUID(1, 1)), first.ref()));
-    first.receiveMessage(LIMIT); // a refusal, behind that
+    first.receiveMessage(LIMIT); // the refusal arrives after the frees have run
     assertThat(disk.allocatedBlocks()).isEqualTo(before - 3);
   }
 

@@ -123,7 +123,7 @@ final class CommitTest {
     done(f, sync);
   }
 
-  /** A new file is noted first: others who open one wait for that commit, too. */
+  /** Opening a new file commits its inode number first, and other opens wait for that commit. */
   @Test
   void whoWaitsForSomebodyElsesCommitCarriesItOutBefore() throws Exception {
     store.hold(true);
@@ -158,7 +158,7 @@ final class CommitTest {
         .isInstanceOfSatisfying(
             StoreFailure.class, e -> assertThat(e.errno()).isEqualTo(Errno.EBUSY));
 
-    // Neither is its stop an exception that keeps the node from ending in order.
+    // Closing must not throw either, or the node could not shut down cleanly.
     assertThatCode(store::close).doesNotThrowAnyException();
   }
 

@@ -37,7 +37,7 @@ final class DeletionsTest {
 
   @BeforeEach
   void writeAll() throws StoreFailure {
-    store.hold(false); // an open waits for the note of a new inode number
+    store.hold(false); // an open waits until a new inode number is recorded
     store.open(FILES.getLast()).leave();
     store.hold(true);
     for (FileId file : FILES) {
@@ -89,7 +89,7 @@ final class DeletionsTest {
     assertThat(done(store.delete(FILES))).as("asked again").isEqualTo(FILES);
   }
 
-  /** The file fills most of the first segment and all of the second, and is cleared in 61 steps. */
+  /** The file fills most of the first segment and all of the second, and is purged in 61 steps. */
   @ParameterizedTest
   @CsvSource({"8, 3", "1, 64"})
   void aLargeFileIsFreedByWholeSegmentsWhileTheDiskHasAmpleSpace(long freeGib, int mostPunches)

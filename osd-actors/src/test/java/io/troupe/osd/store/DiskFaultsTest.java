@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Requests that fail end as EIO far away: the OSD's own log has to say why, and stay readable. */
+/** Clients only see EIO, so the OSD must log the cause without flooding its log. */
 @Isolated("it reads the log")
 final class DiskFaultsTest {
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 8));

@@ -47,7 +47,7 @@ final class FileRecordTest {
     assertThat(FileRecord.decode(record.encode())).isEqualTo(record);
   }
 
-  /** Earlier versions read those of files that never moved. */
+  /** Older releases must be able to read the records of files that never migrated. */
   @Test
   void areAsEverWhereNothingMoved() {
     assertThat(HexFormat.of().formatHex(FileRecord.NEW.truncated(3, 7).cleared().encode()))

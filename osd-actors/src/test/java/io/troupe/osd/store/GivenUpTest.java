@@ -15,7 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** What a repair of the index could not read may have been anything that was committed together. */
+/** Tests index repairs that discard records which were committed together. */
 final class GivenUpTest {
   private static final int OBJECT = 4096;
   private static final FileId FILE = new FileId(new VolumeId(new UUID(7, 8)), 42);
@@ -27,9 +27,7 @@ final class GivenUpTest {
     f.committed();
   }
 
-  /**
-   * What it had cut off and not taken out yet is there again, and must not be read as if it were.
-   */
+  /** The truncated but unpurged objects reappear, and must not be read as valid. */
   @Test
   void aTruncateOfWhichTheLogIsDamagedIsMissed() throws IOException, StoreFailure {
     SimStore store = new SimStore();
@@ -48,7 +46,7 @@ final class GivenUpTest {
     assertThatThrownBy(() -> found.requireKnown(1)).hasMessageContaining("was truncated");
   }
 
-  /** The other OSD would take what may have been cut off for good. */
+  /** The target would regard possibly truncated data as valid. */
   @Test
   void aFileOfWhichTruncatesMayBeMissingIsNotCopiedToAnotherOsd() throws IOException, StoreFailure {
     SimStore store = new SimStore();

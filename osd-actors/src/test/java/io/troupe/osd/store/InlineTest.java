@@ -20,7 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** Little that is written and synced goes into the index, and into nothing else. */
+/** Small synced writes are stored only in the index. */
 final class InlineTest {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
   private static final int OBJECT = 16 * BLOCK;
@@ -69,10 +69,10 @@ final class InlineTest {
     assertThat(store.leaksNothing()).isTrue();
   }
 
-  /** Whoever is to remove the OSD must not take it for empty. */
+  /** An OSD with inline data must not look empty to an operator who wants to remove it. */
   @Test
   void aSmallFileIsContentAsSoonAsItIsSynced() throws Exception {
-    assertThat(store.toBeCleared()).isEmpty(); // as it is asked for now and then
+    assertThat(store.toBeCleared()).isEmpty(); // triggers the periodic housekeeping
     assertThat(store.contentBytes()).hasValue(0L);
 
     FileObjects f = smallFile();

@@ -24,8 +24,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Large files are cut and deleted in steps of bounded size, whatever they have. {@code -Pfull}
- * makes them as large as they are called, for which a heap of 160 MiB suffices.
+ * Large files of any shape are truncated and deleted in steps of bounded size. {@code -Pfull} uses
+ * the full sizes, for which a heap of 160 MiB suffices.
  */
 @Isolated("it measures the heap")
 final class LargeFileTest {
@@ -35,7 +35,7 @@ final class LargeFileTest {
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
   private static final FileId FILE = new FileId(new VolumeId(new UUID(7, 8)), 42);
 
-  /** What the file has. */
+  /** The layout of the test file. */
   private enum Shape {
     TWO_MILLION_OBJECTS(2_000_000, 4_000, BLOCK, 1),
     CONTENT_OF_20_GIB(20 << 10, 600, MIB, 1),
@@ -102,7 +102,7 @@ final class LargeFileTest {
       }
       assertThat(objects(f)).isEqualTo(shape.stored() / 2 + 1);
       most = Math.max(most, commit(f, f.delete()));
-      f.leave(); // as if the process had ended here: the next owner goes on
+      f.leave(); // simulates a crash; the next owner resumes the purge
 
       FileObjects next = store.open(FILE);
       assertThat(next.isDeleted()).isTrue();

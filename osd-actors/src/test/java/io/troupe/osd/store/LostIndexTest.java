@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A store whose index is not the one that it had says so, and gives nothing back. */
+/** A store whose index was replaced or damaged reports the loss, and reclaims no old segment. */
 final class LostIndexTest {
   private static final int BYTES = 64 << 10;
   private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -142,7 +142,7 @@ final class LostIndexTest {
     with("another", store -> assertThat(read(store, OLD)).isEqualTo((byte) 2));
     with(
         "lsm",
-        store -> { // it knows nothing of that truncate
+        store -> { // this index has missed the truncate
           FileObjects f = store.open(OLD);
           assertThatThrownBy(() -> f.requireKnown(1)).isInstanceOf(StoreFailure.class);
         });
@@ -178,7 +178,7 @@ final class LostIndexTest {
     assertThat(segments()).containsAllEntriesOf(before);
   }
 
-  /** What is noted of a file afterwards does not say that its truncates are known. */
+  /** A later update of the file's record must not imply that all its truncates are known. */
   @Test
   void whatATruncateCutOffDoesNotComeBackWithAnAttemptToMoveTheFile() throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));
@@ -225,7 +225,7 @@ final class LostIndexTest {
     with("lsm", store -> assertThat(read(store, OLD)).isEqualTo((byte) 1));
   }
 
-  /** No write is taken before a truncate is done: one that is refused makes the file useless. */
+  /** Writes wait for a pending truncate, so refusing it would make the file unusable. */
   @Test
   void whatIsLostKeepsNobodyFromTruncating() throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));
@@ -260,13 +260,13 @@ final class LostIndexTest {
         });
   }
 
-  /** With an index of an earlier version nobody has written down which files there were. */
+  /** An older release wrote no superblock, so the inodes in use are not recorded. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void whatARepairGaveUpIsAnErrorAndNotZeros(boolean hasWitness) throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));
     try (Store index = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
-      long ignored = index.checkpoint(dir.resolve("copy")); // puts it into a table
+      long ignored = index.checkpoint(dir.resolve("copy")); // flushes the records to a table
     }
     List<Path> tables = tables();
     with("lsm", store -> write(store, SMALL, BYTES, 2));
@@ -295,7 +295,7 @@ final class LostIndexTest {
     }
   }
 
-  /** The process ended before it had seen which files there are. */
+  /** The process ended before it had scanned the index for inodes. */
   @Test
   void aFirstStartThatWasInterruptedIsMadeUpFor() throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What an OSD remembers of files has a bound, however many there are. */
+/** An OSD's bookkeeping stays bounded, however many files there are. */
 final class ManyFilesTest {
   private static final int FILES = 20_000;
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 8));
@@ -109,11 +109,11 @@ final class ManyFilesTest {
     assertThat(isDeleted(first + 10_048)).isFalse();
   }
 
-  /** Its objects would take room for ever. */
+  /** Otherwise its objects would never be freed. */
   @Test
   void aDeletedFileIsFoundWithoutItsRecord() throws StoreFailure, IOException {
     FileObjects f = store.open(file(7));
-    for (int object = 0; object < 300; object++) { // more than go at once
+    for (int object = 0; object < 300; object++) { // more than one step purges
       f.write(object, 0, BYTES);
     }
     done(f, f.sync(Durability.SYNC));
@@ -165,13 +165,13 @@ final class ManyFilesTest {
     assertThat(DeletedFiles.decode(files.encode())).isEqualTo(files);
   }
 
-  /** A crash, and the index is lost with it: old files are errors, and new ones are not. */
+  /** After a crash that loses the index, old files fail and new ones work. */
   @Test
   void filesThatAreMadeAfterTheIndexWasLostAreTaken() throws StoreFailure, IOException {
     for (int i = 1; i <= FILES; i++) {
       write(i);
     }
-    assertThat(store.toBeCleared()).isEmpty(); // as it is asked for now and then
+    assertThat(store.toBeCleared()).isEmpty(); // triggers the periodic housekeeping
 
     store.startWith(0);
 
@@ -179,12 +179,12 @@ final class ManyFilesTest {
     write(FILES + Lineage.SETTLED_AHEAD + 1);
   }
 
-  /** Those take longer than all the rest of it. */
+  /** The syncs of a reservation take longer than the rest of a create. */
   @Test
   void whoMakesAFileNowAndThenWaitsForNoNotes() throws StoreFailure {
     for (int i = 1; i <= 5; i++) {
       write(i);
-      assertThat(store.toBeCleared()).isEmpty(); // as it is asked for now and then
+      assertThat(store.toBeCleared()).isEmpty(); // triggers the periodic housekeeping
       int before = store.commits();
 
       store.open(file(i + 1)).leave();

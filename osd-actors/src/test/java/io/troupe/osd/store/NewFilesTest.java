@@ -24,7 +24,7 @@ final class NewFilesTest {
 
   @TempDir Path dir;
 
-  /** As where a mount and its OSD are one process: the log leaves its writes to the caller. */
+  /** If a mount and its OSD share a process, the log runs its writes on the caller's thread. */
   @Test
   void areOpenedByAThreadThatTheLogLeavesItsWorkTo() throws Exception {
     try (Store index = Store.open(dir.resolve("lsm"), StoreOptions.small());

@@ -124,9 +124,7 @@ final class ObjectStoreTest {
     }
   }
 
-  /**
-   * Against an array of bytes; a crash takes the file back to its last sync, with nothing damaged.
-   */
+  /** A crash must roll the file back to its last sync, without damage. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
   void isAnArrayOfBytesWithSyncs(long seed) throws Exception {
@@ -148,7 +146,7 @@ final class ObjectStoreTest {
           synced = model.clone();
         }
         case 2 -> {
-          // A crash: what was not synced is gone, the segments hold whatever they hold.
+          // Simulates a crash: unsynced writes are lost, but their blocks stay in the segments.
           stop();
           start();
           f = store().open(FILE);
@@ -228,7 +226,8 @@ final class ObjectStoreTest {
         .hasMessageContaining(OSD.toString());
     assertThat(read(again, 0, 8192, 4096)).isEqualTo(Arrays.copyOfRange(data, 8192, 12288));
 
-    commit(again, again.truncate(1, 4096 + 100, LOCATION)); // or no write would be taken any more
+    // must succeed, or writes would stay blocked
+    commit(again, again.truncate(1, 4096 + 100, LOCATION));
     assertThat(read(again, 0, 0, 4096)).isEqualTo(Arrays.copyOf(data, 4096));
     assertThatThrownBy(() -> read(again, 0, 4096, 10)).isInstanceOf(StoreFailure.class);
     assertThat(read(again, 0, 8192, 4096)).containsOnly(0);
@@ -250,7 +249,7 @@ final class ObjectStoreTest {
     start();
 
     assertThat(described(store().open(FILE)).objects()).isZero();
-    // Of seven segments' worth of data, only what this start has begun may be there.
+    // Only the segment created by this start may remain.
     Eventually.holds("old segments are gone", Duration.ofSeconds(10), () -> segments() <= 1);
   }
 
@@ -284,7 +283,7 @@ final class ObjectStoreTest {
     stop();
     start();
     assertContent(store().open(FILE), new byte[data.length]);
-    // Only what this start has begun may be there.
+    // Only the segment created by this start may remain.
     Eventually.holds("old segments are gone", Duration.ofSeconds(10), () -> segments() <= 1);
   }
 
@@ -327,7 +326,7 @@ final class ObjectStoreTest {
     }
   }
 
-  /** A new start, in order or with somebody who has not left. */
+  /** Restarts the store, cleanly or with a file still open, and returns the incarnation. */
   private long incarnationAfter(boolean inOrder) throws Exception {
     assertThat(store().close(Duration.ofMillis(inOrder ? 10_000 : 10))).isEqualTo(inOrder);
     openStore = openObjects(dir.resolve("objects"));

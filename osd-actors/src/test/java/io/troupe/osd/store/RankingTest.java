@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Over all starts of a store later writes rank higher. */
+/** Write sequence numbers increase across all starts of a store. */
 final class RankingTest {
   private final SimBlockDisk disk = new SimBlockDisk(1);
   private Instant now = Instant.parse("2027-03-01T00:00:00Z");

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each run is given back to the file system by a call of its own. */
+/** Runs must merge, because freeing each one costs a system call. */
 final class RunsTest {
   private static final int OBJECT_BLOCKS = 16;
 

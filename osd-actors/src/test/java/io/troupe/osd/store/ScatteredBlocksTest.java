@@ -11,7 +11,7 @@ import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When the blocks that random overwrites replace are returned to the disk. */
+/** Tests when the blocks replaced by random overwrites are reclaimed. */
 final class ScatteredBlocksTest {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
   private static final int BLOCKS = 40;

@@ -14,7 +14,7 @@ class ScrubCoreTest {
   private static final int OBJECTS = 200;
   private static final long BYTES = 1 << 20;
 
-  /** What a day of a store of 200 objects came to. */
+  /** Runs a daily scrub of 200 objects, and records the times of its reads. */
   private static final class Day {
     private final List<Long> readAt = new ArrayList<>();
     private ScrubCore core = new ScrubCore(DAY, Optional.empty(), START);
@@ -77,7 +77,7 @@ class ScrubCoreTest {
     Optional<ScrubNote> note = ScrubNote.decode(day.core.note().encode());
     assertThat(note.orElseThrow().next().orElseThrow()).containsExactly(before);
 
-    day.now += DAY.toMillis() / 2; // it was off
+    day.now += DAY.toMillis() / 2; // downtime
     day.core = new ScrubCore(DAY, note, day.now);
     day.pass(Duration.ofSeconds(1), false);
 

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What an OSD finds that has no copies. */
+/** Tests the scrub of an unreplicated store. */
 class ScrubTest {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
   private static final int OBJECTS = 4;
@@ -127,7 +127,7 @@ class ScrubTest {
     ReplicaExtents rest = new FileCheck(store, FILE).from(first.nextObject());
 
     assertThat(first.checked()).isTrue();
-    assertThat(first.nextObject()).isEqualTo(16); // as many as are looked at in one step
+    assertThat(first.nextObject()).isEqualTo(16); // the objects of one step
     assertThat(first.damaged()).isEqualTo(1);
     assertThat(rest.nextObject()).isEqualTo(Long.MAX_VALUE);
     assertThat(rest.damaged()).isZero();
@@ -135,7 +135,7 @@ class ScrubTest {
     assertThat(new FileCheck(store, new FileId(FILE.volume(), 4)).from(0).bytes()).isZero();
   }
 
-  /** Not for each object anew, as fast as it fails. */
+  /** The scrub must not spin on the failures. */
   @Test
   void restsWhereADiskIsGone() throws IOException, StoreFailure {
     Scrub scrub = new Scrub(filled().copy(), DAY, now);

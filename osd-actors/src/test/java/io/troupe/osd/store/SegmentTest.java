@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
 final class SegmentTest {
-  /** Who comes second would else be told EIO, and the operator of a bad disk. */
+  /** Otherwise the second caller would get EIO, and a disk fault would be logged. */
   @Test
   void aMasterThatWasDeposedInASyncSaysSoToAll() {
     Segment segment = new Segment(1, new OfDeposedMaster(), true);

@@ -39,7 +39,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who of a set may get a vote, and who may go, while one after the other has faults. */
+/**
+ * Tests recovery in a replica set under successive faults, and when members may become voters or
+ * leave.
+ */
 final class SetMembersTest {
   private static final int BLOCK = 4096;
   private static final int OBJECT = 8 * BLOCK;
@@ -69,7 +72,7 @@ final class SetMembersTest {
   /** The members that are missing in a stale view of the DIR. */
   private List<NodeId> unlisted = List.of();
 
-  /** All but the master. */
+  /** All members but the master. */
   private final Map<Integer, Copies.Member> members = new TreeMap<>();
 
   private final SimRecords records = new SimRecords();
@@ -96,7 +99,7 @@ final class SetMembersTest {
     members.put(i, new Copies.Member(node(i), votes, there, wanted, gone));
   }
 
-  /** A is master. */
+  /** Starts a new master on node A. */
   private void serve() throws IOException {
     Map<String, byte[]> all = records.notes();
     nodes[A].lead(records);
@@ -176,7 +179,7 @@ final class SetMembersTest {
     return i == A || (members.containsKey(i) && members.get(i).isThere());
   }
 
-  /** Of the last segment, where the first object is. */
+  /** Corrupts the first block of the master's last segment, which holds the first object. */
   private void spoilOwnCopy() throws IOException {
     BlockFile own = disks[A].open(Collections.max(disks[A].list()));
     own.write(0, ByteBuffer.wrap(new byte[BLOCK]));
@@ -188,7 +191,7 @@ final class SetMembersTest {
     steps(3);
     spoilOwnCopy();
     put(D, false, true, true, false);
-    put(E, true, false, false, false); // it is being started anew
+    put(E, true, false, false, false); // E is restarting
 
     steps(2);
     assertThat(monitor.isComplete(node(D))).isFalse();
@@ -312,7 +315,7 @@ final class SetMembersTest {
     steps(3);
     disks[A].open(Collections.min(disks[A].list())).write(0, ByteBuffer.wrap(new byte[BLOCK]));
     put(D, false, true, true, false);
-    put(E, true, false, true, false); // it is being started anew
+    put(E, true, false, true, false); // E is restarting
     fetched = 0;
 
     steps(3);
@@ -366,7 +369,7 @@ final class SetMembersTest {
     steps(3);
     Scrub scrub = new Scrub(store.copy(), Duration.ofDays(1), 0);
     spoilOwnCopy();
-    put(E, true, false, true, false); // it is being started anew
+    put(E, true, false, true, false); // E is restarting
 
     scrub(scrub, Duration.ZERO, Duration.ofHours(20));
     assertThat(scrub.damaged()).isZero();
@@ -723,7 +726,7 @@ final class SetMembersTest {
     assertThat(monitor.reasonToStepDown()).isEmpty();
   }
 
-  /** An object of one block, and with a sync of its own. */
+  /** Writes and syncs an object of one block. */
   private void writeBlock(int object) throws Exception {
     FileObjects file = store.open(FILE);
     file.write(object, 0, MemorySegment.ofArray(content(object)).asSlice(0, BLOCK));
@@ -771,7 +774,7 @@ final class SetMembersTest {
     assertHasBlocks(D, 12);
   }
 
-  /** Whichever write or sync it is: the next attempt must not take what is in memory for it. */
+  /** Whichever write or sync fails, the retry must not trust the page cache. */
   @Test
   void aMasterThatFillsItselfHasAllOnItsDiskWhateverFailed() throws Exception {
     int objects = 6;
@@ -797,7 +800,7 @@ final class SetMembersTest {
     }
   }
 
-  /** Whoever asks again gets an answer of the next master. */
+  /** The client's retry then reaches the next master. */
   @Test
   void aFaultOfTheMastersDiskIsNoErrorOfTheFile() throws Exception {
     FileObjects file = store.open(FILE);

@@ -47,19 +47,19 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Three OSDs keep the same content, on disks that lose what was not synced, over ways that lose
- * questions and answers. One at a time is away, has forgotten what it had in memory, rots, is full,
- * comes back with an older state, or is exchanged; any of the others may be master next. Whatever
- * was synced is there, and nothing else but what was written.
+ * Simulates a set of three OSDs whose disks lose unsynced data and whose network loses messages.
+ * One member at a time is unreachable, restarts, suffers bit rot, fills up, is restored from a
+ * backup, or is replaced, and any other may become master. All synced data must survive, and reads
+ * must return only data that was written.
  */
 class SetSimTest {
   private static final int SEEDS = 350;
   private static final int STEPS = 120;
 
-  /** Three are members at a time, and a fourth while one takes the place of another. */
+  /** Three members, and a fourth during a replacement. */
   private static final int NODES = 4;
 
-  /** Fewer writes than may be on their way to a member. */
+  /** Below the limit of writes in flight to a member. */
   private static final int MOST_LATE = 8;
 
   /** More steps than any member needs to heal or reclaim. */
@@ -76,7 +76,6 @@ class SetSimTest {
   private static final ExecutorService OTHERS =
       Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
 
-  /** Reads that were answered by a member to which the master had sent the reader. */
   private static final LongAdder ANSWERED_ELSEWHERE = new LongAdder();
 
   @Test
@@ -104,28 +103,28 @@ class SetSimTest {
     }
   }
 
-  /** What does not hold in a run that has to fail. */
+  /** An injected bug that the simulation must detect. */
   private enum Mutant {
     NONE,
-    /** One of two replicas is given up although it was not decommissioned. */
+    /** One of two replicas is declared lost although it was not decommissioned. */
     ABSENT_IS_LOST,
-    /** Members say that they have synced, and have not. */
+    /** Members acknowledge syncs without syncing. */
     COPIES_NOT_SYNCED,
-    /** A member that was started anew passes for the one before. */
+    /** A restarted member keeps its incarnation. */
     SAME_INCARNATION,
     /** Members do not fetch what they lack. */
     NOT_REFILLED,
-    /** Who has the log counts as complete. */
+    /** A member counts as complete as soon as it has the log. */
     VOTES_TOO_EARLY,
-    /** What changes on a disk is found by readers only. */
+    /** Only reads detect bit rot. */
     NOT_SCRUBBED,
-    /** Readers that are sent to a member take what that has. */
+    /** Redirected readers ignore checksum errors. */
     TRUSTED,
     /** A restored copy keeps its newer watermark. */
     NOT_MARKED,
-    /** Who was started anew has all that it has confirmed. */
+    /** A member's confirmations stay valid after its restart. */
     RESTART_NOT_DOUBTED,
-    /** A member says that it has written what found no room. */
+    /** A full member acknowledges writes that it has dropped. */
     FULL_TAKES_ALL,
     /** A checkpoint covers blocks that are not committed yet. */
     SETTLED_TOO_EARLY,
@@ -133,7 +132,7 @@ class SetSimTest {
     CHANGES_NOT_OBSERVED,
     /** Members read their index while a snapshot is being installed. */
     READS_PARTIAL_INDEX,
-    /** Members keep what was deleted while they were away. */
+    /** Members keep the blocks that were deleted while they were unreachable. */
     NOT_RECLAIMED
   }
 
@@ -146,18 +145,18 @@ class SetSimTest {
     private SimRecords records = new SimRecords();
     private final List<Integer> voters = new ArrayList<>(List.of(0, 1, 2));
 
-    /** Who is to be a member, and gets what the others have; or nobody. */
+    /** The joining member that is being backfilled, or -1. */
     private int learner = -1;
 
-    /** Who is to go when that one has a vote, or nobody. */
+    /** The member that leaves once the learner votes, or -1. */
     private int leaving = -1;
 
-    /** How often each has become a member. */
+    /** How often each node has joined. */
     private final int[] joined = new int[NODES];
 
     private int away = -1;
 
-    /** Who is away is given up where another one gets its place; it comes back all the same. */
+    /** Whether the unreachable member counts as lost if it is being replaced. It still returns. */
     private boolean isGone;
 
     private boolean loses;
@@ -165,18 +164,18 @@ class SetSimTest {
     /** Earlier states of the disks. */
     private final Map<Integer, SimBlockDisk> backups = new HashMap<>();
 
-    /** Whose disk is full, or nobody. */
+    /** The member whose disk is full, or -1. */
     private int full = -1;
 
-    /** Somebody makes room when the master has waited or written so often. */
+    /** The number of the master's waits or writes until space is freed. */
     private int fullFor;
 
-    /** Somebody is given what he lacks, and others write meanwhile. */
+    /** Whether a backfill is running, with concurrent writes. */
     private boolean refilling;
 
     private boolean listsLearner;
 
-    /** Whether who is asked may answer much later, and do nothing before. */
+    /** Whether requests may be delayed for long before they run. */
     private boolean mayBeLate;
 
     private final List<Runnable> late = new ArrayList<>();
@@ -188,22 +187,22 @@ class SetSimTest {
     private final FileObjects[] files = new FileObjects[FILES];
 
     /**
-     * Where a reader was sent, who may come there late.
+     * A redirect that its reader may follow late.
      *
-     * @param content what was there when he was sent
+     * @param content the data at the time of the redirect
      */
     private record Sent(List<Reference.Run> to, byte[] content) {}
 
     private static final int MOST_SENT = 8;
     private final List<Sent> sent = new ArrayList<>();
 
-    /** Of readers: what they do changes nothing of what others do. */
+    /** A separate generator, so that readers do not affect the other choices. */
     private final Random readers;
 
-    /** What each block may hold, the newest last; the first is what was synced. */
+    /** The values that each block may hold, from the synced one to the newest. */
     private final List<List<byte[]>> blocks = new ArrayList<>();
 
-    /** Two replicas, either of which syncs alone while the other is away. */
+    /** Two replicas, either of which syncs alone while the other is unreachable. */
     private final boolean hasWitness;
 
     Run(long seed, Mutant mutant) throws IOException, StoreFailure {
@@ -254,7 +253,7 @@ class SetSimTest {
         requireNothingLeft();
         rot();
       }
-      // Now each has everything: two may be lost.
+      // All members are complete now, so two may be lost.
       int last = voters.get(random.nextInt(voters.size()));
       for (int i = 0; i < NODES; i++) {
         if (i != last) {
@@ -348,7 +347,10 @@ class SetSimTest {
       assertThat(disks[member].allocatedBlocks()).isLessThanOrEqualTo(records.liveBlocks());
     }
 
-    /** While all have everything no reader notices, and it is put right. */
+    /**
+     * Corrupts one member of a complete set. Readers must not notice, and the damage must be
+     * repaired.
+     */
     private void rot() throws IOException, StoreFailure {
       loses = false;
       makeRoom();
@@ -383,7 +385,7 @@ class SetSimTest {
       }
     }
 
-    /** Blocks of one disk change where nobody looks. */
+    /** Silently corrupts blocks of one disk. */
     private void damage(int member) throws IOException {
       for (int segment : disks[member].list()) {
         BlockFile file = disks[member].open(segment);
@@ -447,7 +449,7 @@ class SetSimTest {
       }
     }
 
-    /** Others write and sync while it runs. */
+    /** Runs recovery with concurrent writes and syncs. */
     private boolean refill() throws IOException {
       refilling = true;
       try {
@@ -491,8 +493,8 @@ class SetSimTest {
     }
 
     /**
-     * Somebody new comes, and gets a vote when he has everything; then another one goes, and takes
-     * his copy along. That may come back the next time, with nothing.
+     * Runs one step of a replacement: a learner joins and votes once it is complete, and another
+     * member then leaves with its replica. That node may later rejoin empty.
      */
     private void exchange() throws IOException {
       if (learner < 0 && leaving < 0) {
@@ -531,7 +533,7 @@ class SetSimTest {
       start(member, nodes[member].index);
     }
 
-    /** A disk is exchanged, while the others have everything. */
+    /** Replaces a disk while the other members are complete. */
     private void forgetAll(int member) throws IOException {
       loses = false;
       if (away < 0 && mutant != Mutant.NOT_REFILLED && isWhole()) {
@@ -551,7 +553,10 @@ class SetSimTest {
       backups.put(member, disks[member].backup());
     }
 
-    /** While the others have everything. A master that is restored may be the next one, too. */
+    /**
+     * Restores a backup while the other members are complete. A restored master may be elected
+     * again.
+     */
     private void restore() throws IOException, StoreFailure {
       int member = voters.stream().filter(backups::containsKey).findFirst().orElse(-1);
       loses = false;
@@ -663,7 +668,7 @@ class SetSimTest {
       }
     }
 
-    /** Asked while somebody waits for a majority, too: it is time for answers. */
+    /** Delivers delayed messages, since a sync calls this while it waits for a majority. */
     private boolean waits() {
       if (--fullFor == 0) {
         makeRoom();
@@ -701,7 +706,7 @@ class SetSimTest {
 
     private void write(int f) throws StoreFailure {
       int object = random.nextInt(OBJECTS);
-      boolean isLarge = random.nextBoolean(); // those go to the others at once
+      boolean isLarge = random.nextBoolean(); // large writes are replicated at once
       int first = random.nextInt(isLarge ? 7 : OBJECT / BLOCK);
       int n = isLarge ? 9 : 1 + random.nextInt(Math.min(6, OBJECT / BLOCK - first));
       byte[] bytes = new byte[n * BLOCK];
@@ -727,7 +732,7 @@ class SetSimTest {
       }
     }
 
-    /** A member that lacks one of these passes the checksum all the same. */
+    /** A member that lacks such a block still passes its checksum. */
     private void addBlocksWithChecksumOfZeros(byte[] bytes) {
       for (int b = 0; b < bytes.length / BLOCK; b++) {
         int dice = bytes[b * BLOCK] & 31;
@@ -764,7 +769,7 @@ class SetSimTest {
       return true;
     }
 
-    /** Only the newest counts from now on. */
+    /** Keeps only the newest value of each block. */
     private void settle(int f) {
       for (int o = 0; o < OBJECTS; o++) {
         for (int b = 0; b < OBJECT / BLOCK; b++) {
@@ -774,14 +779,14 @@ class SetSimTest {
       }
     }
 
-    /** To an end within a block, too, which has to be read for that. */
+    /** Truncates to a random size. An unaligned one requires a read of the last block. */
     private void truncate(int f) throws StoreFailure {
       int size = 1 + random.nextInt(OBJECTS * OBJECT);
       if (random.nextBoolean()) {
         size = Math.ceilDiv(size, BLOCK) * BLOCK;
       }
       if (full == master) {
-        makeRoom(); // it takes of the reserve
+        makeRoom(); // a truncate uses the reserve
       }
       CompletableFuture<Void> done;
       boolean wasFull = full >= 0;
@@ -803,13 +808,13 @@ class SetSimTest {
       settle(f);
     }
 
-    /** What cannot be read just now is not lost. */
+    /** Temporarily unreadable data must not be reported as lost. */
     private void requireBusy(StoreFailure e) {
       assertThat(e.errno()).as(e.detail()).isEqualTo(Errno.EBUSY);
       assertThat(loses || away >= 0).isTrue();
     }
 
-    /** Where an append would go. */
+    /** Checks the offset that an append would get. */
     private void findEnd(int f) throws StoreFailure {
       int object = random.nextInt(OBJECTS);
       int end = OBJECT;
@@ -840,7 +845,7 @@ class SetSimTest {
       }
     }
 
-    /** Has a reader go to a member for a range, which may end within a block. */
+    /** Creates a redirect for a range, which may end within a block. */
     private void send(int f) throws StoreFailure {
       int first = readers.nextInt(OBJECT / BLOCK);
       int length = (1 + readers.nextInt(OBJECT / BLOCK - first)) * BLOCK - readers.nextInt(BLOCK);
@@ -857,7 +862,7 @@ class SetSimTest {
       }
     }
 
-    /** To anybody: who should have it is only more likely to. */
+    /** Follows a redirect to a random node, since correctness must not depend on the choice. */
     private void follow(Sent reader) {
       int member = readers.nextInt(NODES);
       MemorySegment memory = MemorySegment.ofArray(new byte[reader.content.length]);
@@ -887,7 +892,7 @@ class SetSimTest {
       }
     }
 
-    /** Of each block that which there is counts from now on. */
+    /** Verifies all blocks, and expects their current values from now on. */
     private void verify() throws StoreFailure {
       MemorySegment scratch = MemorySegment.ofArray(new byte[OBJECT + BLOCK]);
       for (int f = 0; f < FILES; f++) {
@@ -907,7 +912,7 @@ class SetSimTest {
       }
     }
 
-    // ---- the ways to the others
+    // ---- the network
 
     private final class Links extends SimLinks {
       private final int self;
@@ -932,7 +937,8 @@ class SetSimTest {
             members.add(member(i, !hasWitness || i != away));
           }
         }
-        if (learner >= 0 && (listsLearner || random.nextInt(8) > 0)) { // it is passed over at times
+        if (learner >= 0 && (listsLearner || random.nextInt(8) > 0)) {
+          // the learner is sometimes missing from the list
           members.add(member(learner, false));
         }
         return members;
@@ -947,7 +953,10 @@ class SetSimTest {
         void run() throws IOException;
       }
 
-      /** As answers come; not always, since that takes long. */
+      /**
+       * Runs a task on another thread, as real replies arrive. Only occasionally, because it is
+       * slow.
+       */
       private void byAnotherThread(Task task) throws IOException {
         if (random.nextInt(100) > 0) {
           task.run();

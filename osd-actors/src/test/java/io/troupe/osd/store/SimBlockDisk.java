@@ -16,17 +16,17 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A disk in memory that is as bad as a disk may be. When its power fails, every write that was not
- * forced is there, or not, or in part, by sectors of 512 bytes and in any order. A force that fails
- * forgets what it was to write out, as Linux does: the next one succeeds. Faults are by number of
- * operation (a change or a force). Seeded: the same calls meet the same fate.
+ * An in-memory disk with worst-case crash behaviour. After a power loss, any subset of the 512-byte
+ * sectors of unforced writes survives. A failed force drops the dirty data, as Linux does, and the
+ * next one succeeds. Faults are scheduled by counting operations (changes and forces).
+ * Deterministic for a given seed.
  */
 public final class SimBlockDisk implements BlockDisk {
   private static final int SECTOR = 512;
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
   private static final long TOTAL_BYTES = 1L << 30;
 
-  /** What is injected. */
+  /** A fault to inject. */
   public enum Fault {
     NONE,
     POWER_LOSS,
@@ -41,7 +41,10 @@ public final class SimBlockDisk implements BlockDisk {
     byte[] durable = new byte[0];
     List<Write> unforced = new ArrayList<>();
 
-    /** A force has forgotten something: else memory holds what the disk has or is to get. */
+    /**
+     * Whether a failed force has dropped writes, so that the cache has data that will never be
+     * durable.
+     */
     boolean hasFailed;
 
     /** Blocks that take space. */
@@ -65,10 +68,10 @@ public final class SimBlockDisk implements BlockDisk {
   /** Nothing more can be written, not even a note. */
   private boolean isFull;
 
-  /** It says that it has synced, and has not. */
+  /** Whether forces succeed without syncing. */
   private boolean lies;
 
-  /** Deleted, but the directory may not know. */
+  /** Deleted segments, which a power loss may bring back. */
   private final TreeMap<Integer, Content> deleted = new TreeMap<>();
 
   private long operations;
@@ -85,7 +88,7 @@ public final class SimBlockDisk implements BlockDisk {
     random = new Random(seed);
   }
 
-  /** Lets the operation go wrong that comes after so many others. */
+  /** Injects a fault after the given number of operations. */
   public synchronized void inject(Fault what, int after) {
     fault = what;
     faultAt = operations + after;
@@ -96,7 +99,7 @@ public final class SimBlockDisk implements BlockDisk {
     nextNoteRefusal = Optional.of(new IOException("no note", new CompletionException(cause)));
   }
 
-  /** How much it says to have left. */
+  /** Sets the free space that the disk reports. */
   public synchronized void leave(long bytes) {
     freeBytes = bytes;
   }
@@ -113,7 +116,7 @@ public final class SimBlockDisk implements BlockDisk {
     failsReads = fail;
   }
 
-  /** Runs while a force is under way, as if the disk hung. */
+  /** Runs while a force is in flight, as if the disk hung. */
   void duringForce(Runnable action) {
     duringForce = action;
   }
@@ -176,7 +179,7 @@ public final class SimBlockDisk implements BlockDisk {
     return next;
   }
 
-  /** What is durable now, as a disk of its own: this one goes on. */
+  /** Returns an independent copy of the durable state. */
   synchronized SimBlockDisk backup() {
     SimBlockDisk backup = next();
     files.forEach(
@@ -198,9 +201,9 @@ public final class SimBlockDisk implements BlockDisk {
   }
 
   /**
-   * The durable bytes and every other write: not what a force has failed to write.
+   * Returns the durable bytes plus the unforced writes, without those that a failed force dropped.
    *
-   * @param keeps whether the durable bytes are to stay as they are
+   * @param keeps whether the durable bytes must stay unchanged
    */
   private static byte[] written(Content c, boolean keeps) {
     int length = Math.max(c.durable.length, c.current.length);
@@ -212,7 +215,7 @@ public final class SimBlockDisk implements BlockDisk {
     return bytes;
   }
 
-  /** The durable bytes, and of each other write some sectors. */
+  /** Returns the durable bytes plus random sectors of the unforced writes. */
   private byte[] survived(Content c) {
     byte[] bytes = c.durable.clone();
     for (Write w : c.unforced) {
@@ -228,7 +231,7 @@ public final class SimBlockDisk implements BlockDisk {
     return bytes;
   }
 
-  /** Counts, and tells what goes wrong with this one. */
+  /** Counts an operation and returns its fault. */
   private Fault operation() throws IOException {
     alive();
     if (operations++ != faultAt) {
@@ -238,7 +241,7 @@ public final class SimBlockDisk implements BlockDisk {
     return fault;
   }
 
-  /** The same of one that takes room. */
+  /** As {@link #operation}, for an operation that needs space. */
   private Fault growth() throws IOException {
     Fault f = operation();
     return f == Fault.NONE && isFull ? Fault.NO_SPACE : f;
@@ -392,7 +395,7 @@ public final class SimBlockDisk implements BlockDisk {
       }
     }
 
-    /** The memory of the system has forgotten then what a force has failed to write. */
+    /** Evicts the cached data that a failed force has dropped. */
     @Override
     public void readFromDisk(long offset, ByteBuffer into) throws IOException {
       synchronized (SimBlockDisk.this) {
@@ -421,7 +424,7 @@ public final class SimBlockDisk implements BlockDisk {
       }
     }
 
-    /** What is written and not forced may be durable any time. */
+    /** Does nothing, since unforced writes may become durable at any time. */
     @Override
     public void beginWriteOut(long offset, long length) {}
 

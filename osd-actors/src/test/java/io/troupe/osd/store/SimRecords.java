@@ -32,9 +32,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records in memory whose commits are done when a test says so, in their order. Of those that were
- * not done, or not synced, when the power fails, some of the first are there; the end of the
- * process takes none that was done.
+ * In-memory records whose commits complete in order, under the test's control. A power loss keeps a
+ * random prefix of the pending and unsynced commits. A process crash keeps all completed ones.
  */
 final class SimRecords implements Records {
   static final List<String> INDICES =
@@ -45,10 +44,10 @@ final class SimRecords implements Records {
   private final Map<String, NavigableMap<byte[], Versioned>> tables = new HashMap<>();
   private final Deque<Pending> pending = new ArrayDeque<>();
 
-  /** What was done, in its order, and how much of it is on the disk. */
+  /** The completed commits, in order. The first {@code synced} of them are durable. */
   private final List<WriteBatch> log = new ArrayList<>();
 
-  /** What a set writes down beside its segments; no loss takes it. */
+  /** A set's notes, which survive every fault. */
   private final Map<String, byte[]> notes;
 
   private int synced;
@@ -83,22 +82,22 @@ final class SimRecords implements Records {
     while (!held && step()) {}
   }
 
-  /** The log is on a disk of that machine: what is handed in after its end is never there. */
+  /** Ties the log to a machine's power. Commits submitted after a power loss never complete. */
   synchronized void endWith(BooleanSupplier machineIsWithoutPower) {
     isWithoutPower = machineIsWithoutPower;
   }
 
-  /** What commits meet from now on; nothing of them is done then. */
+  /** Makes all further commits fail in the given way, without effect. */
   synchronized void refuse(Optional<StoreException.Kind> kind) {
     refusal = kind;
   }
 
-  /** Whether another node serves: commits fail then as those of a set do. */
+  /** Makes commits fail as they do on a deposed master. */
   synchronized void serveElsewhere(boolean now) {
     elsewhere = now;
   }
 
-  /** Does the oldest commit; false if there is none. */
+  /** Completes the oldest commit. Returns false if there is none. */
   synchronized boolean step() {
     Pending p = pending.poll();
     if (p == null) {
@@ -113,17 +112,17 @@ final class SimRecords implements Records {
     return true;
   }
 
-  /** From now on commits are not synced, though they say so. */
+  /** Injects a bug: commits are acknowledged without being synced. */
   synchronized void lie() {
     lies = true;
   }
 
-  /** From now on nobody remembers what was cut off and is still there. */
+  /** Injects a bug: file records lose their pending truncates. */
   synchronized void forgetCuts() {
     forgetsCuts = true;
   }
 
-  /** From now on that is remembered in one place only. */
+  /** Injects a bug: pending truncates are stored only once. */
   synchronized void forgetCopies() {
     forgetsCopies = true;
   }
@@ -227,7 +226,7 @@ final class SimRecords implements Records {
     return log.stream().mapToLong(WriteBatch::bytes).sum();
   }
 
-  /** Those that a loss of power would leave. */
+  /** Returns the number of commits that survive a power loss. */
   synchronized int synced() {
     return synced;
   }
@@ -246,16 +245,16 @@ final class SimRecords implements Records {
     return ofFirst(all, atLeast + random.nextInt(all.size() - atLeast + 1));
   }
 
-  /** An older copy: what so many commits had made. */
+  /** Returns a copy of the state after the given number of commits. */
   synchronized SimRecords asOf(int commits) {
     return ofFirst(log, commits);
   }
 
   /**
-   * What some commits had written to an index, of some keys: a table that a repair gives up.
+   * A table that a repair discards: the writes of a range of commits to a key range of one index.
    *
    * @param from the first commit
-   * @param below the last one is before it
+   * @param below the commit after the last one
    */
   record Table(String index, KeyRange keys, int from, int below) {
     private boolean has(Index of, byte[] key, int commit) {
@@ -267,7 +266,7 @@ final class SimRecords implements Records {
     }
   }
 
-  /** What is left without some tables: older records show where newer ones go. */
+  /** Returns the state without some tables, in which older records may reappear. */
   synchronized SimRecords without(List<Table> tables) {
     List<WriteBatch> left = new ArrayList<>();
     for (WriteBatch batch : log) {
@@ -314,7 +313,7 @@ final class SimRecords implements Records {
     return next;
   }
 
-  // ---- what the object index has in here
+  // ---- inspection of the object index
 
   private static byte[] value(Versioned v) {
     return v.value();
@@ -357,7 +356,7 @@ final class SimRecords implements Records {
     return record != null && FileRecord.decode(value(record)).isDeleted();
   }
 
-  /** As if a repair had given it up. */
+  /** Deletes a record, as if a repair had discarded it. */
   synchronized void forget(String table, FileId file, long object) {
     applySynced(new WriteBatch().delete(index(table), ObjectKeys.object(file, object)));
   }
@@ -388,7 +387,7 @@ final class SimRecords implements Records {
     synced = log.size();
   }
 
-  // ---- the port
+  // ---- the record store interface
 
   @Override
   public Index index(String name) {
@@ -443,7 +442,7 @@ final class SimRecords implements Records {
     return done;
   }
 
-  /** Over entries that nobody changes. */
+  /** A cursor over an immutable snapshot. */
   private static final class SimCursor implements Cursor {
     private final Iterator<Map.Entry<byte[], Versioned>> left;
     private Map.@Nullable Entry<byte[], Versioned> at;

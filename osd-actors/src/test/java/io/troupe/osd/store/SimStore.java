@@ -20,9 +20,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /**
- * The object store of an OSD whose disk, log and clock are in memory, and as bad as a test wants
- * them. What the store leaves to other threads is done at once, or {@linkplain #later} when the
- * test says so.
+ * The real object store over an in-memory disk, log and clock, with fault injection. Its background
+ * tasks run at once, or {@linkplain #later step by step} under the test's control.
  */
 public final class SimStore {
   public static final OsdId OSD = new OsdId(new UUID(1, 1));
@@ -42,15 +41,15 @@ public final class SimStore {
   private Inlining.Limits limits = Inlining.Limits.WITHOUT_STAGING;
   private ObjectStore store;
 
-  /** One that puts all blocks into segments. */
+  /** Creates a store without inline data. */
   public SimStore() throws IOException {
     this(0);
   }
 
   /**
-   * Makes one.
+   * Creates a store.
    *
-   * @param inlineBlocks that may wait for their sync
+   * @param inlineBlocks the limit of unsynced inline blocks
    */
   public SimStore(int inlineBlocks) throws IOException {
     this(new ObjectStore.Sizes(SEGMENT_BYTES, 0, CACHE_BYTES, 0, inlineBlocks, 256), 1, false);
@@ -65,11 +64,11 @@ public final class SimStore {
   }
 
   /**
-   * One of which each step is taken by the test.
+   * Creates a store whose steps the test runs.
    *
-   * @param preparedBlocks zeros that are written ahead
-   * @param inlineBlocks that may wait for their sync
-   * @param cacheBytes for block maps
+   * @param preparedBlocks blocks to preallocate at a time
+   * @param inlineBlocks the limit of unsynced inline blocks
+   * @param cacheBytes the size of the block map cache
    */
   public static SimStore later(long seed, int preparedBlocks, int inlineBlocks, long cacheBytes)
       throws IOException {
@@ -107,21 +106,21 @@ public final class SimStore {
     limits = next;
   }
 
-  /** The power fails: what was not synced is gone, and commits that are held may be. */
+  /** Restarts after a power loss, which may lose unsynced data and held commits. */
   public void losePower() throws IOException {
     records = records.afterPowerLoss(random);
     disk = disk.afterPowerLoss();
     store = open();
   }
 
-  /** The process ends. */
+  /** Restarts after a process crash. */
   public void kill() throws IOException {
     records = records.afterKill(random);
     disk = disk.afterKill();
     store = open();
   }
 
-  /** It ends in order, when all owners have left. */
+  /** Restarts cleanly. All files must have been released. */
   public boolean stop() throws IOException {
     records.hold(false);
     while (runSync() || runBackground()) {}
@@ -136,7 +135,7 @@ public final class SimStore {
     store.close();
   }
 
-  /** It starts with an index as it was after so many commits. */
+  /** Restarts with the index as it was after the given number of commits. */
   public void startWith(int commits) throws IOException {
     SimRecords newest = records;
     records = newest.asOf(commits);
@@ -145,16 +144,16 @@ public final class SimStore {
   }
 
   /**
-   * It starts with an index of which a repair has given up a table or two.
+   * Restarts after a repair has discarded one or two tables.
    *
-   * @param all of any kind; else none that says where blocks lie
+   * @param all whether tables of block maps may be among them
    */
   public void startRepaired(boolean all) throws IOException {
     int first = all ? 0 : 1;
     List<SimRecords.Table> tables = new ArrayList<>();
     List<Loss> losses = new ArrayList<>();
     for (int i = random.nextInt(2); i >= 0; i--) {
-      // Most often the one that says what was cut off.
+      // Prefer the index that records truncates.
       String index =
           random.nextBoolean()
               ? "osd.file"
@@ -169,7 +168,7 @@ public final class SimStore {
     store = open(losses);
   }
 
-  /** It starts with an index of which a repair has found no more of a commit in the log. */
+  /** Restarts after a repair has discarded one commit of the log. */
   void startWithout(int commit) throws IOException {
     Optional<byte[]> end = Optional.empty();
     records =
@@ -181,7 +180,7 @@ public final class SimStore {
     store = open(List.of(new Loss("a log", 0, -1, "", end, end, commit, commit, "injected")));
   }
 
-  /** It starts with an index of which a repair has given up all records of files. */
+  /** Restarts after a repair has discarded all file records. */
   void startWithoutFiles() throws IOException {
     Optional<byte[]> end = Optional.empty();
     records =
@@ -191,7 +190,7 @@ public final class SimStore {
     store = open(List.of(new Loss("a table", 0, 1, "osd.file", end, end, 0, 0, "injected")));
   }
 
-  /** The same, and the copies of those that say what was cut off. */
+  /** Restarts after a repair has discarded all file records and their second copies. */
   void startWithoutFilesAndCuts() throws IOException {
     Optional<byte[]> end = Optional.empty();
     List<String> indices = List.of("osd.file", "osd.cut");
@@ -216,12 +215,12 @@ public final class SimStore {
     return new SimRecords();
   }
 
-  /** Lets the index take commits of a set's size only. */
+  /** Limits the size of commits, as in a replica set. */
   public void limitCommits(long bytes) {
     records.limit(bytes);
   }
 
-  /** The power will be gone before the next step, unless it is already. */
+  /** Whether the disk has lost power, so that the store must restart before the next step. */
   public boolean isDead() {
     return disk.isDead();
   }
@@ -255,14 +254,14 @@ public final class SimStore {
     now = now.plus(time);
   }
 
-  // ---- steps, where they are left to the test
+  // ---- manual steps
 
-  /** The next task for the thread that syncs; false if there is none. */
+  /** Runs the next sync task. Returns false if there is none. */
   public boolean runSync() {
     return run(syncs);
   }
 
-  /** The next task that nobody waits for; false if there is none. */
+  /** Runs the next background task. Returns false if there is none. */
   public boolean runBackground() {
     return run(background);
   }
@@ -275,7 +274,7 @@ public final class SimStore {
     return next != null;
   }
 
-  /** The next commit of the log; false if there is none. */
+  /** Completes the next commit. Returns false if there is none. */
   public boolean commit() {
     return records.step();
   }
@@ -319,45 +318,45 @@ public final class SimStore {
     disk.leave(1L << 30);
   }
 
-  /** No data finds room from now on. */
+  /** Makes the disk full for data writes. */
   public void fill() {
     disk.leave(0);
     store.space().changed();
   }
 
-  /** From now on segments are not synced, though the disk says so. */
+  /** Injects a bug: the disk acknowledges forces without syncing. */
   public void syncNoSegments() {
     disk.lie();
   }
 
-  /** From now on commits are not synced, though the log says so. */
+  /** Injects a bug: the log acknowledges commits without syncing. */
   public void syncNoCommits() {
     records.lie();
   }
 
-  /** From now on nobody remembers which objects of the index were cut off. */
+  /** Injects a bug: file records lose their pending truncates. */
   public void forgetCuts() {
     records.forgetCuts();
   }
 
-  /** From now on what was cut off is lost with one table. */
+  /** Injects a bug: pending truncates are stored in only one table. */
   public void forgetCopiesOfCuts() {
     records.forgetCopies();
   }
 
-  // ---- what there is
+  // ---- inspection
 
-  /** A loss of power would take nothing that was committed. */
+  /** Whether all commits would survive a power loss. */
   public boolean isSynced() {
     return records.synced() == records.done();
   }
 
-  /** Blocks that the disk holds, of those that the index knows. */
+  /** Whether the store holds exactly the blocks that the index references. */
   public boolean leaksNothing() {
     return disk.allocatedBlocks() == records.liveBlocks() && records.hasNoStrayInlineBlocks();
   }
 
-  /** Blocks on the disk that the index does not know: what was prepared, and what leaked. */
+  /** Counts the blocks that the index does not reference, which are preallocated or leaked. */
   public long unknownBlocks() {
     return disk.allocatedBlocks() - records.liveBlocks();
   }
@@ -395,7 +394,7 @@ public final class SimStore {
     return disk.allocatedBlocks();
   }
 
-  /** Objects in the index, gone or not. */
+  /** Counts the objects in the index, including unpurged ones. */
   public int objectsInIndex() {
     return records.objects();
   }
@@ -408,7 +407,7 @@ public final class SimStore {
     return store.blockMaps();
   }
 
-  /** Blocks in memory that wait for the index. */
+  /** Counts the unsynced inline blocks. */
   public long inlineBlocksHeld() {
     return store.inlining().held();
   }

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Who waits to hear what became of a volume; each is told once. */
+/** The callers that wait for a volume's creation or removal. Each gets one reply. */
 final class Askers<T> {
-  /** Of one volume; those who gave up waiting still count. */
+  /** Includes callers that have timed out. */
   static final int MAX_PER_VOLUME = 16;
 
   private final Map<VolumeId, List<ActorRef<Result<T>>>> waiting = new HashMap<>();

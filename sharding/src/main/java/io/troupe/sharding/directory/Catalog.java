@@ -45,37 +45,36 @@ import org.apache.pekko.persistence.typed.state.javadsl.Effect;
 import org.apache.pekko.persistence.typed.state.javadsl.SignalHandler;
 
 /**
- * The DIR on the node that serves it: carries out what the {@link DirectoryCore} says, and keeps
- * the catalog. Making and removing a volume takes the Volume entity's help: the catalog first notes
- * the intention, then the volume is asked, again and again if need be, then the catalog notes the
- * outcome. A restart in between goes on where it was.
+ * The DIR's behavior on its master: executes the decisions of {@link DirectoryCore} and persists
+ * the catalog. To create or remove a volume, it records the intent, asks the Volume entities until
+ * they succeed, and records the outcome. After a restart it resumes from the recorded state.
  */
 final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryState> {
-  /** How often a volume that did not answer is asked again. */
+  /** The retry interval for partitions that have not replied. */
   private static final Duration RETRY = Duration.ofSeconds(1);
 
-  /** For an MRC that has not heard of the volume yet. */
+  /** The retry delay for an MRC that does not know the volume yet. */
   private static final Duration SOON = Duration.ofMillis(100);
 
   private record Retry() implements DirectoryCommand.Local {}
 
-  /** A partition could not do yet what its volume's record calls for. */
+  /** Repeats a request that a partition could not execute yet. */
   private record AskAgain(VolumeRecord asked, PartitionId partition)
       implements DirectoryCommand.Local {}
 
-  /** The first command of all, before those that came in meanwhile. */
+  /** The first command after recovery; others are stashed until it completes. */
   private record Open() implements DirectoryCommand.Local {}
 
   private final ActorContext<DirectoryCommand> context;
   private final DirectoryCore core;
   private final Tenure tenure;
 
-  /** Under which it serves; what it knows counts under no other. */
+  /** The master epoch, outside which this behavior's state is invalid. */
   private final Epoch epoch;
 
   private final Clock clock;
 
-  /** By which silence is counted. */
+  /** The clock that measures how long services have been silent. */
   private final InstantSource time;
 
   private final Askers<VolumeRecord> creators = new Askers<>();
@@ -192,22 +191,27 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
         .build();
   }
 
-  /** Somebody else may serve, or have served: the next command starts it anew. */
+  /**
+   * Stops, because another master may have changed the state. The next command restarts the entity.
+   */
   private Effect<DirectoryState> end(DirectoryState state, DirectoryCommand command) {
     DirectoryEntity.refuse(command);
     context.getLog().info("epoch={} event=directory-ends", epoch.number());
     return Effect().stop();
   }
 
-  /** What others ask is answered only while nobody else can have changed anything. */
+  /**
+   * Remote requests are served only under a valid lease, when no other node can have changed the
+   * catalog.
+   */
   private boolean mayAnswer(DirectoryCommand command) {
     return command instanceof DirectoryCommand.Local
         || tenure.mastership().isValid(clock.instant());
   }
 
   /**
-   * Views of this start have to be newer than all before: they carry the revision of a write that
-   * nobody else has made.
+   * Persists the state once and stamps views with that write's unique revision, so that they are
+   * newer than all earlier views.
    */
   private Effect<DirectoryState> open(DirectoryState state, Open command) {
     long incarnation = lastSequenceNumber(context) + 1;
@@ -286,7 +290,7 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
     if (earlier.isPresent()) {
       return repeated(earlier.get(), command.replyTo());
     }
-    // Whatever else changes is needed to serve, and goes into the store's reserve.
+    // Only new volumes are refused. Other changes are needed to serve, and use the store's reserve.
     if (!LsmStores.get(context.getSystem()).store().hasRoom() || !tenure.hasRoom()) {
       return Effect().reply(command.replyTo(), noRoom());
     }
@@ -317,7 +321,10 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
     };
   }
 
-  /** The lower half is the random id of the request, by which a repetition finds its volume. */
+  /**
+   * Creates a volume id whose lower half is the random request id, so that a retry finds its
+   * volume.
+   */
   private static VolumeId newVolumeId(long requestId) {
     UUID random = UUID.randomUUID();
     return new VolumeId(
@@ -329,7 +336,7 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
     if (volume.state() == VolumeRecord.State.ACTIVE) {
       return Effect().reply(replyTo, Result.ok(volume));
     }
-    if (!creators.isFull(volume.id())) { // otherwise a later repetition gets the answer
+    if (!creators.isFull(volume.id())) { // otherwise a later retry gets the reply
       creators.add(volume.id(), replyTo);
     }
     return Effect().none();
@@ -358,7 +365,10 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
                 + " keep it");
   }
 
-  /** Clients and MRCs are to go by the same, whatever their own configuration says. */
+  /**
+   * Fixes the durability in the policy, so that clients and MRCs agree regardless of their own
+   * configuration.
+   */
   private VolumePolicy decided(VolumePolicy policy) {
     Config config = context.getSystem().settings().config();
     return policy.durability().isPresent() || !config.hasPath("troupe.mrc.durability")
@@ -431,7 +441,7 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
     return note(changed, command.replyTo());
   }
 
-  /** What is wanted is noted before anybody is told so. */
+  /** Persists a change before acknowledging it. */
   private Effect<DirectoryState> note(
       Result<Optional<DirectoryState>> changed, ActorRef<Result<Done>> replyTo) {
     return switch (changed) {
@@ -477,12 +487,18 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
             .thenReply(report.replyTo(), noted -> answer);
   }
 
-  /** The catalog decides where volumes run, so that this node must not see it a heartbeat late. */
+  /**
+   * Publishes the view locally without waiting for a heartbeat, since it determines where volumes
+   * run.
+   */
   private void publish(DirectoryState state) {
     Registry.get(context.getSystem()).publish(core.view(state, time.instant()));
   }
 
-  /** Of several requests to a partition one answer is enough; the others may have been lost. */
+  /**
+   * Whether the partition still has to succeed. One reply is enough; other requests may have been
+   * lost.
+   */
   private boolean isMissing(DirectoryState state, VolumeWork.Answered answer) {
     return isCalledFor(state, answer.asked()) && work.isMissing(answer);
   }
@@ -491,7 +507,10 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
     return state.volume(asked.id()).filter(v -> v.state() == asked.state()).isPresent();
   }
 
-  /** Its caller is told, and must not find the volume made when there is room again. */
+  /**
+   * Fails a creation with ENOSPC and removes the volume, so that it does not appear later when
+   * there is space.
+   */
   private Effect<DirectoryState> giveUp(DirectoryState state, VolumeRecord volume, String why) {
     VolumeRecord removing = volume.in(VolumeRecord.State.REMOVING);
     return Effect()
@@ -514,7 +533,8 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
       }
       // The retry asks again; a caller that cannot wait has its own timeout.
       if (errno == Errno.EAGAIN) {
-        // Not the others: for each request that is not answered somebody waits for long.
+        // Retry only this partition, since each unanswered request keeps an actor waiting for a
+        // long time.
         timers.startSingleTimer(answer.partition(), new AskAgain(asked, answer.partition()), SOON);
       } else if (isMissing(state, answer)) {
         context

@@ -28,77 +28,80 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 
-/** Decides for the DIR, without Pekko, clock or I/O. */
+/** The DIR's decision logic, without Pekko, clock or I/O. */
 final class DirectoryCore {
-  /** Volumes that are being made or removed at a time; each is asked again every second. */
+  /** Limit on volumes being created or removed, since each is retried every second. */
   static final int MAX_UNDER_WAY = 100;
 
-  /** A majority of more would have to answer each change. */
+  /** Limited because a majority must acknowledge each change. */
   static final int MAX_METADATA_REPLICAS = 7;
 
-  /** Likewise of content. */
+  /** The corresponding limit for file data. */
   static final int MAX_REPLICAS = 7;
 
-  /** Each is a group of its own where its metadata are replicated, and asked for each statfs. */
+  /** Limited because each replicated partition is a group, and each statfs asks all partitions. */
   static final int MAX_PARTITIONS = 64;
 
-  /** What several nodes keep together is one proposal, of at most 1 MiB. */
+  /** A replicated DIR's state is one proposal, which is limited to 1 MiB. */
   private static final long MAX_BYTES = 960 << 10;
 
-  /** Leases, and the times of files, are out by as much; less may be the way of a heartbeat. */
+  /**
+   * Skew from this size on is reported, since it shifts leases and file times. Less may be
+   * heartbeat latency.
+   */
   private static final long MILLIS_OF_CLOCKS_THAT_AGREE = 2_000;
 
-  /** Of so many heartbeats the quickest tells what a clock shows. */
+  /** A clock's offset is taken from the fastest of this many heartbeats. */
   private static final int CLOCKS_SEEN = 10;
 
-  /**
-   * To look for a set whose place another OSD is better for takes some milliseconds, and each move
-   * may be a pause for clients.
-   */
+  /** Paces replica moves: finding one takes some milliseconds, and each may pause clients. */
   private static final Duration MOVE_INTERVAL = Duration.ofSeconds(5);
 
-  /** A set stays for ever: none is made for an OSD that was there for less, without a break. */
+  /**
+   * Sets are permanent, so they are created only for OSDs that have been continuously online this
+   * long.
+   */
   static final Duration STEADY = Duration.ofMinutes(1);
 
   /**
-   * Sets are spread best when all OSDs that start one after the other are there. One that comes and
-   * goes all the time keeps the others waiting for no longer than this.
+   * New sets spread best once all starting OSDs are online. A flapping OSD delays them by at most
+   * this time.
    */
   static final Duration WAITS_FOR_MORE = Duration.ofMinutes(5);
 
   private final DirectoryLimits limits;
   private final Instant started;
 
-  /** What was known before it started; empty: whoever was not heard of is offline. */
+  /** The previous master's view. If empty, services without a heartbeat are offline. */
   private final Optional<DirectoryView> before;
 
   private Instant nextMove = Instant.MIN;
   private final ViewHistory history = new ViewHistory();
   private final WitnessPlan witnesses = new WitnessPlan();
 
-  /** What heartbeats said last; not durable. */
+  /** The last heartbeat of each service; not durable. */
   private final Map<NodeId, Heard> heard = new HashMap<>();
 
   /**
    * The last heartbeat of a service.
    *
-   * @param since when it is online without a break, as far as this DIR has seen
+   * @param since since when this DIR has seen the service continuously online
    */
   private record Heard(ServiceRecord record, Instant at, Instant since) {}
 
-  /** How far the clocks of those were ahead of this one, by their last heartbeats. */
+  /** Recent samples of how far each service's clock is ahead of the local one. */
   private final Map<NodeId, Deque<Long>> aheadMillis = new HashMap<>();
 
-  /** To which whoever it has not heard of is offline. */
+  /** Creates a DIR that treats services as offline until their first heartbeat. */
   DirectoryCore(DirectoryLimits limits, Instant started) {
     this(limits, started, Optional.empty());
   }
 
   /**
-   * That takes over from another node, to which services are as they were there for as long as a
-   * service may be silent: they had no time to be heard of.
+   * Creates a DIR that takes over from another master. Services keep their previous status for the
+   * offline timeout, to give them time for a heartbeat.
    *
-   * @param before the newest view of the other that this node has seen
+   * @param before the newest view of the previous master that this node has seen
    */
   DirectoryCore(DirectoryLimits limits, Instant started, DirectoryView before) {
     this(limits, started, Optional.of(before));
@@ -116,9 +119,9 @@ final class DirectoryCore {
   }
 
   /**
-   * Notes a heartbeat; the state changes only where more than load did. EAGAIN where there is no
-   * room for one more service, EINVAL where it does not understand the others: it may have joined
-   * when nobody knew yet what the cluster speaks.
+   * Records a heartbeat, and returns a new state only if more than the load changed. Fails with
+   * EAGAIN if no more services fit. Fails with EINVAL if the service's protocol is too old; it may
+   * have joined before the cluster's protocol was known.
    */
   Result<Optional<DirectoryState>> heartbeat(
       DirectoryState state, ServiceRecord service, Instant now) {
@@ -150,8 +153,8 @@ final class DirectoryCore {
   }
 
   /**
-   * A mount of an earlier version was a node, and nobody says when it ends. It keeps nothing, so
-   * that it is waited for no longer than an OSD is; should it come back it has to be upgraded.
+   * Whether a gateway-only node, as a legacy mount is, has been silent for the OSD replacement
+   * time. Such a node stores nothing and does not deregister. If it returns, it must be upgraded.
    */
   private boolean hasEnded(ServiceRecord s, Instant now) {
     return s.roles().equals(List.of(Role.GATEWAY))
@@ -159,8 +162,8 @@ final class DirectoryCore {
   }
 
   /**
-   * Notes what the clock of a service shows. A heartbeat that was long on its way makes it look
-   * late, so that the quickest of the last ones counts.
+   * Records a sample of a service's clock. Latency makes a clock look slow, so the fastest recent
+   * heartbeat counts.
    */
   void showsTime(NodeId node, Instant shown, Instant now) {
     if (heard.containsKey(node)) {
@@ -173,9 +176,8 @@ final class DirectoryCore {
   }
 
   /**
-   * Drops services that were silent for long and can hold nothing. An OSD may hold objects of any
-   * volume, and stays; so do the members of a partition or of the DIR. What is dropped by mistake
-   * registers itself again.
+   * Drops long-silent services that can hold no data. OSDs and members of a partition or of the DIR
+   * stay. A service that is dropped by mistake registers again.
    */
   Optional<DirectoryState> forget(DirectoryState state, Instant now) {
     List<ServiceRecord> kept =
@@ -189,10 +191,10 @@ final class DirectoryCore {
   }
 
   /**
-   * Gives the places of OSDs that are gone to others, and then of those that are to go or have more
-   * than their share; empty where there is nothing to do.
+   * Replaces lost OSDs in replica sets, and then draining or overloaded ones. Empty if there is
+   * nothing to do.
    *
-   * @param bytes how much a set holds; 0 where nobody knows
+   * @param bytes the size of a set, or 0 if unknown
    */
   Optional<DirectoryState> heal(DirectoryState state, ToLongFunction<OsdSet> bytes, Instant now) {
     if (state.sets().isEmpty()) {
@@ -214,7 +216,8 @@ final class DirectoryCore {
       return Optional.empty();
     }
     Optional<OsdSet> moved = move(state, online, bytes);
-    if (moved.isEmpty() || state.draining().isEmpty()) { // somebody may wait for a drain
+    if (moved.isEmpty() || state.draining().isEmpty()) {
+      // drains are not paced, since an operator may be waiting
       nextMove = now.plus(MOVE_INTERVAL);
     }
     return moved.map(m -> state.with(List.of(m)));
@@ -233,10 +236,10 @@ final class DirectoryCore {
   }
 
   /**
-   * Adds sets until there are as many as OSDs that stay, when those that there are have spread;
-   * empty where there is nothing to do.
+   * Adds sets up to the number of eligible OSDs, once the existing sets are rebalanced. Empty if
+   * there is nothing to do.
    *
-   * @param bytes how much a set holds; 0 where nobody knows
+   * @param bytes the size of a set, or 0 if unknown
    */
   Optional<DirectoryState> grow(DirectoryState state, ToLongFunction<OsdSet> bytes, Instant now) {
     List<ServiceRecord> staying = staying(state, now);
@@ -252,9 +255,9 @@ final class DirectoryCore {
   }
 
   /**
-   * Whether no set moves, or is about to. Shares are counted in places: empty sets would fill those
-   * of new OSDs, and content would stay on the old ones for good. A set of which one is away does
-   * not move just now, but may when that one is back.
+   * Whether no set is moving or about to. Load is counted in replicas, so empty sets would use up
+   * the share of new OSDs and leave the data on the old ones. A set with an offline member may move
+   * once that member returns.
    */
   private boolean haveSpread(DirectoryState state, ToLongFunction<OsdSet> bytes, Instant now) {
     List<ServiceRecord> online = onlineOsds(state, now);
@@ -270,7 +273,7 @@ final class DirectoryCore {
     return !now.isBefore(Objects.requireNonNull(heard.get(online.node())).since().plus(least));
   }
 
-  /** With the room that they had a moment ago. */
+  /** The online OSDs, with the free space from their last heartbeats. */
   private List<ServiceRecord> onlineOsds(DirectoryState state, Instant now) {
     return heard(state, Role.OSD, now).stream()
         .map(n -> Objects.requireNonNull(heard.get(n)).record())
@@ -283,14 +286,16 @@ final class DirectoryCore {
     return known.isEmpty() || !known.get().has(Role.OSD) || isGone(known.get(), now);
   }
 
-  /** Its place in sets is another one's: lost, or silent for longer than anybody waits. */
+  /**
+   * Whether the service is decommissioned, or an OSD that has been silent for the replacement time.
+   */
   private boolean isGone(ServiceRecord service, Instant now) {
     return service.isGivenUp()
         || (service.has(Role.OSD)
             && silence(service.node(), now).compareTo(limits.replaceAfter()) > 0);
   }
 
-  /** What lies on a node that is lost for good is waited for by nobody. */
+  /** Declares an offline node permanently lost, so that nothing waits for its data. */
   Result<Optional<DirectoryState>> giveUp(DirectoryState state, NodeId node, Instant now) {
     Optional<ServiceRecord> found =
         state.services().stream().filter(s -> s.node().equals(node)).findFirst();
@@ -309,8 +314,8 @@ final class DirectoryCore {
   }
 
   /**
-   * From now on an OSD gets nothing new, and what it has goes to others; or not any more. EINVAL
-   * where new files of some volume would find no place then.
+   * Starts or stops draining an OSD, which then gets no new data and has its data moved. Fails with
+   * EINVAL if too few OSDs would remain for some volume's new files.
    */
   Result<Optional<DirectoryState>> drain(
       DirectoryState state, NodeId node, boolean drains, Instant now) {
@@ -339,14 +344,14 @@ final class DirectoryCore {
         : Result.ok(Optional.of(next));
   }
 
-  /** OSDs that are there, and are to be. */
+  /** The OSDs that are online, not draining and without a storage fault. */
   private List<ServiceRecord> staying(DirectoryState state, Instant now) {
     return onlineOsds(state, now).stream()
         .filter(s -> !state.draining().contains(s.node()) && s.storageFault().isEmpty())
         .toList();
   }
 
-  /** Who can be master of something. */
+  /** The nodes that may become master of a partition or set. */
   Set<NodeId> mayServe(DirectoryState state, Instant now) {
     Set<NodeId> nodes = new HashSet<>(heard(state, Role.MRC, now));
     staying(state, now).forEach(s -> nodes.add(s.node()));
@@ -355,7 +360,7 @@ final class DirectoryCore {
 
   private static boolean holds(DirectoryState state, ServiceRecord s) {
     return s.has(Role.OSD)
-        || s.isGivenUp() // who still has something of it to delete asks for it
+        || s.isGivenUp() // nodes with pending deletions for it still look it up
         || state.keepers().filter(dir -> dir.keepers().contains(s.node())).isPresent()
         || state.volumes().stream().anyMatch(v -> v.members().contains(s.node()));
   }
@@ -364,13 +369,16 @@ final class DirectoryCore {
     return silence(s.node(), now).compareTo(limits.forgetAfter()) > 0;
   }
 
-  /** Heartbeats are not durable: after a restart of the DIR the time begins anew. */
+  /**
+   * The time since the last heartbeat, or since this DIR started, because heartbeats are not
+   * durable.
+   */
   private Duration silence(NodeId node, Instant now) {
     Heard h = heard.get(node);
     return Duration.between(h == null ? started : h.at(), now);
   }
 
-  /** But for its load. */
+  /** Compares two records, ignoring their load. */
   static boolean sameService(ServiceRecord a, ServiceRecord b) {
     return a.node().equals(b.node())
         && a.roles().equals(b.roles())
@@ -386,7 +394,7 @@ final class DirectoryCore {
         && a.officePort() == b.officePort();
   }
 
-  /** Where nobody knows it may have some. */
+  /** Whether the service has the only copy of some data; assumed if unknown. */
   private static boolean hasOnlyCopies(ServiceRecord s) {
     return s.onlyHere().orElse(1L) > 0;
   }
@@ -396,7 +404,7 @@ final class DirectoryCore {
     return history.view();
   }
 
-  /** What has changed since that view. */
+  /** The changes since the given view. */
   DirectoryNews news(DirectoryState state, ViewVersion known, Instant now) {
     note(state, now);
     return history.since(known);
@@ -435,7 +443,10 @@ final class DirectoryCore {
         Math.abs(ahead) < MILLIS_OF_CLOCKS_THAT_AGREE ? 0 : ahead / 1000);
   }
 
-  /** One that was not heard of yet. What the view before does not know has come since. */
+  /**
+   * The status of a service without a heartbeat yet. One that the inherited view lacks registered
+   * later, and counts as online.
+   */
   private ServiceStatus inherited(ServiceRecord stored, Instant now) {
     ServiceStatus offline = new ServiceStatus(stored, false, Long.MAX_VALUE);
     long since = silentMillis(started, now);
@@ -453,7 +464,10 @@ final class DirectoryCore {
     return Math.max(0, Duration.between(since, now).toMillis());
   }
 
-  /** A new volume on the MRCs that have the fewest partitions, or why there can be none. */
+  /**
+   * Plans a new volume on the MRCs with the fewest partitions, or returns the error that prevents
+   * it.
+   */
   Result<VolumeRecord> plan(
       DirectoryState state,
       String name,
@@ -472,7 +486,7 @@ final class DirectoryCore {
     if (isBusy(state)) {
       return Result.failed(Errno.EAGAIN, MAX_UNDER_WAY + " volumes are being made or removed");
     }
-    // As the placement of new files does: a volume whose files cannot be made is of no use.
+    // The same check as in file placement: a volume in which no file can be created is useless.
     int width = policy.striping().width();
     int online = staying(state, now).size();
     if (online < width && policy.replicas() == 1) {
@@ -490,12 +504,15 @@ final class DirectoryCore {
         : planned;
   }
 
-  /** The sets of OSDs that a new volume needs and there are not yet, or why it cannot have them. */
+  /**
+   * Plans the additional replica sets that a new volume needs, or returns the error that prevents
+   * them.
+   */
   Result<List<OsdSet>> sets(DirectoryState state, VolumePolicy policy, Instant now) {
     return sets(state, policy.replicas(), policy.striping().width(), now);
   }
 
-  /** The same for files with so many copies that are striped over so many sets. */
+  /** Plans the additional replica sets for a replica count and stripe width. */
   Result<List<OsdSet>> sets(DirectoryState state, int replicas, int width, Instant now) {
     if (replicas == 1) {
       return Result.ok(List.of());
@@ -525,12 +542,15 @@ final class DirectoryCore {
     return before.isPresent() && isTooLargeForSeveral(state);
   }
 
-  /** Whether it can be kept on one node only. */
+  /** Whether the state exceeds the size of one proposal. */
   static boolean isTooLargeForSeveral(DirectoryState state) {
     return state.sizeBytes() > MAX_BYTES;
   }
 
-  /** Who is online by a word of its own: what is inherited may be the node that has just gone. */
+  /**
+   * The nodes with a role that are online by their own heartbeats. An inherited status may be that
+   * of the master that just failed.
+   */
   List<NodeId> heard(DirectoryState state, Role role, Instant now) {
     return state.services().stream()
         .filter(s -> heard.containsKey(s.node()))
@@ -546,8 +566,8 @@ final class DirectoryCore {
   }
 
   /**
-   * A volume has done what it was asked for when its record was this one. Empty where the record is
-   * another by now: an answer to Initialize that comes late says nothing about Destroy.
+   * Completes the creation or removal that was requested for the given record. Empty if the
+   * volume's state has changed since: a late reply to Initialize says nothing about Destroy.
    */
   Optional<DirectoryState> done(DirectoryState state, VolumeRecord asked) {
     return state

@@ -16,8 +16,8 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * The DIR. Its node may be one of several that keep the directory: it answers only while that one
- * is the master. Then it is the {@link Catalog}.
+ * The DIR's entity. In a replicated DIR it serves only while its node is master, and then behaves
+ * as {@link Catalog}.
  */
 public final class DirectoryEntity {
   static final String PERSISTENCE_ID = "Directory";
@@ -25,13 +25,13 @@ public final class DirectoryEntity {
   /** Tells the entity to stop. */
   public record Stop() implements DirectoryCommand.Local {}
 
-  /** Tells the entity that it may serve: what nobody asks for is to go on, too. */
+  /** Starts serving without waiting for a request, so that background work resumes. */
   public record Begin() implements DirectoryCommand.Local {}
 
   private DirectoryEntity() {}
 
   /**
-   * The entity's behaviour where no other node keeps the directory.
+   * Creates the behavior of an unreplicated DIR.
    *
    * @param volumes sends a command to a volume's partition
    */
@@ -47,11 +47,11 @@ public final class DirectoryEntity {
   }
 
   /**
-   * The entity's behaviour on one of several nodes that keep the directory. It knows nothing until
-   * its node is the master: the store shows only then all that was acknowledged.
+   * Creates the behavior of one member of a replicated DIR. It loads its state only when the node
+   * is master, since only then does the store have all acknowledged changes.
    *
    * @param volumes sends a command to a volume's partition
-   * @param tenure of this node
+   * @param tenure this node's leadership status
    */
   public static Behavior<DirectoryCommand> create(
       BiConsumer<PartitionId, VolumeCommand> volumes,
@@ -103,7 +103,10 @@ public final class DirectoryEntity {
                         new SteadyClock(clock, limits.offlineAfter()))));
   }
 
-  /** Heartbeats come again, and who wants the view asks again. */
+  /**
+   * Refuses a command with EAGAIN. Heartbeats, reports and view requests get no reply, because
+   * their senders repeat them.
+   */
   static void refuse(DirectoryCommand command) {
     String why = "this node does not serve the DIR";
     switch (command) {

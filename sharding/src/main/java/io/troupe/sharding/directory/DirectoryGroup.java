@@ -31,8 +31,8 @@ import org.apache.pekko.actor.typed.Props;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's part in a directory that several nodes keep. It tells both whether the entity may act
- * and where to what it persists goes: none can be right without the other. Thread-safe.
+ * This node's participation in a replicated DIR. It provides both the entity's right to act and the
+ * route of its writes, because the two must agree. Thread-safe.
  */
 public final class DirectoryGroup implements Tenure {
   private static final CellId CELL = new CellId("directory");
@@ -46,7 +46,8 @@ public final class DirectoryGroup implements Tenure {
   private volatile @Nullable Group group;
 
   /**
-   * Before the first Directory starts on this node: from now on what it persists goes to the group.
+   * Routes the DIR entity's writes to the group. Must run before the entity first starts on this
+   * node.
    */
   public DirectoryGroup(ActorSystem<?> system, int replicas) {
     this.system = system;
@@ -66,7 +67,7 @@ public final class DirectoryGroup implements Tenure {
         : new GroupRoute(g);
   }
 
-  /** NONE while the node does not take part. */
+  /** Returns NONE while this node does not participate. */
   @Override
   public Mastership mastership() {
     Group g = group;
@@ -100,12 +101,12 @@ public final class DirectoryGroup implements Tenure {
   }
 
   /**
-   * Takes part while this node is one of those that keep the directory; the first time when all
-   * others are there, too. May wait for the disk.
+   * Participates while this node is a member of the DIR; at bootstrap, once all members are
+   * present. May block on the disk.
    *
-   * @param onServing run each time that this node begins to serve
-   * @return done when this node takes part, or knows that the directory is on others; fails with an
-   *     {@link IllegalStateException} where it cannot be one of them
+   * @param onServing runs each time this node starts to serve
+   * @return completes once this node participates or knows that the DIR is on other nodes; fails
+   *     with an {@link IllegalStateException} if it cannot be a member
    */
   public CompletionStage<Done> takePart(NodeId self, Groups groups, Runnable onServing) {
     Config config = system.settings().config().getConfig("troupe.directory");
@@ -128,7 +129,7 @@ public final class DirectoryGroup implements Tenure {
             members,
             nodes -> {
               CompletableFuture<Done> begun = new CompletableFuture<>();
-              // One that may have forgotten what it promised waits until the others serve.
+              // A member that may have lost its promises waits until the others serve.
               boolean waits = nodes.size() > 1 && doubtful.contains(GroupIds.DIRECTORY);
               Optional<Beginning> first =
                   waits
@@ -147,10 +148,11 @@ public final class DirectoryGroup implements Tenure {
   }
 
   /**
-   * What this node has of the group counts for more than who is said to keep it: a majority may
-   * need it. A removal that was interrupted is finished by joining anew.
+   * Decides how this node starts its member, if at all. Local group state overrides the member
+   * list, because the quorum may need it. Joining also finishes an interrupted removal.
    *
-   * @param forgotten whether it may have been a member, and lost that: then it is another one
+   * @param forgotten whether the node may have lost an earlier member's state, and so needs a new
+   *     identity
    */
   static Optional<Beginning> beginning(
       boolean exists, boolean forgotten, NodeId self, List<NodeId> nodes) {

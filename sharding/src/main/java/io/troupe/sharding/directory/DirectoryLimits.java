@@ -4,14 +4,14 @@ import com.typesafe.config.Config;
 import java.time.Duration;
 
 /**
- * What the DIR counts as gone, and how much it takes on.
+ * The DIR's timeouts and limits.
  *
- * @param offlineAfter a service that was silent for longer is offline
- * @param forgetAfter a service that was silent for longer and can hold nothing is dropped
- * @param maxServices registrations beyond it are refused
- * @param balanceInterval how often a partition may get another master, so that all MRCs have about
- *     as many; zero: never
- * @param replaceAfter an OSD that was silent for longer has its place in sets given to another one
+ * @param offlineAfter silence after which a service is offline
+ * @param forgetAfter silence after which a service that holds no data is dropped
+ * @param maxServices maximum number of registered services
+ * @param balanceInterval minimum interval between master moves for load balancing; zero disables
+ *     them
+ * @param replaceAfter silence after which an OSD is replaced in its sets
  */
 public record DirectoryLimits(
     Duration offlineAfter,
@@ -25,7 +25,7 @@ public record DirectoryLimits(
     }
   }
 
-  /** Of the section {@code troupe}. */
+  /** Reads the settings from the {@code troupe} section. */
   public static DirectoryLimits of(Config troupe) {
     Config c = troupe.getConfig("directory");
     return new DirectoryLimits(

@@ -8,16 +8,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The nodes on which the directory is, as a node with role dir has it on disk.
+ * The DIR's members, as a DIR node stores them on disk.
  *
  * <pre>
  *   1 formed|agreed uuid,uuid,uuid
  * </pre>
  *
- * @param nodes sorted; this node is among them only if it begins the directory with them, or takes
- *     part in it already
- * @param formed there is a directory, and these nodes kept it lately; else they are about to begin
- *     it, when all of them have the same nodes on disk
+ * @param nodes sorted; includes this node only if it is a bootstrap member or already participates
+ * @param formed true if the DIR exists and these were recently its members; false if they will
+ *     bootstrap it once all have stored this list
  */
 record DirectoryMembers(List<NodeId> nodes, boolean formed) {
   private static final String VERSION = "1";
@@ -26,7 +25,7 @@ record DirectoryMembers(List<NodeId> nodes, boolean formed) {
     nodes = nodes.stream().distinct().sorted(Comparator.comparing(NodeId::toString)).toList();
   }
 
-  /** That there is a directory, on these nodes but for one. */
+  /** The list for an existing DIR on the given nodes, without this node. */
   static DirectoryMembers others(List<NodeId> nodes, NodeId self) {
     return new DirectoryMembers(nodes.stream().filter(n -> !n.equals(self)).toList(), true);
   }
@@ -40,7 +39,7 @@ record DirectoryMembers(List<NodeId> nodes, boolean formed) {
         .getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Throws {@link IllegalArgumentException} for what {@link #encoded} has not written. */
+  /** Parses the output of {@link #encoded}, or throws {@link IllegalArgumentException}. */
   static DirectoryMembers decoded(byte[] bytes) {
     String text = new String(bytes, StandardCharsets.UTF_8);
     List<String> parts = Stream.of(text.split(" ", -1)).toList();

@@ -3,19 +3,22 @@ package io.troupe.sharding.directory;
 import com.typesafe.config.Config;
 import java.util.Set;
 
-/** On how many nodes a directory begins; with more than one it has a log, which others can join. */
+/**
+ * The configured initial number of DIR replicas. With more than one, the DIR has a replicated log
+ * that other nodes can join.
+ */
 public final class DirectoryReplicas {
-  /** A majority of more would have to answer each change. */
+  /** Limited because a majority must acknowledge each change. */
   private static final int MAX = 7;
 
   private static final String KEY = "troupe.directory.replicas";
 
-  /** Among a member's roles: its directory has a log. */
+  /** Prefix of the cluster role of a replicated DIR's nodes. */
   private static final String ROLE = "dir.of.";
 
   private DirectoryReplicas() {}
 
-  /** As configured; {@link IllegalArgumentException} for a number that makes no majorities. */
+  /** Reads the setting, and throws {@link IllegalArgumentException} unless it is 1, 3, 5 or 7. */
   public static int of(Config config) {
     int replicas = config.getInt(KEY);
     if (replicas < 1 || replicas > MAX || replicas % 2 == 0) {
@@ -24,12 +27,12 @@ public final class DirectoryReplicas {
     return replicas;
   }
 
-  /** By which the others tell a node's setting. */
+  /** The cluster role that advertises the setting to other nodes. */
   public static String role(int replicas) {
     return ROLE + replicas;
   }
 
-  /** Of a member with role dir, by all its roles. */
+  /** Reads a DIR node's setting from its cluster roles. */
   public static int ofRoles(Set<String> roles) {
     return roles.stream()
         .filter(r -> r.startsWith(ROLE))

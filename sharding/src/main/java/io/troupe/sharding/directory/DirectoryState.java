@@ -26,12 +26,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * What the DIR keeps over restarts.
+ * The DIR's durable state, or catalog.
  *
- * @param keepers the nodes on which it is; empty where one keeps it without a log
+ * @param keepers the DIR's own members; empty if it is not replicated
  * @param protocol the {@link Protocol} that the cluster uses
- * @param sets of OSDs
- * @param draining OSDs that are to hold nothing any more
+ * @param sets the replica sets
+ * @param draining the OSDs being drained
  */
 public record DirectoryState(
     List<ServiceRecord> services,
@@ -41,11 +41,11 @@ public record DirectoryState(
     @Added List<OsdSet> sets,
     @Added List<NodeId> draining)
     implements KryoSerializable, Essential {
-  /** As it was written before the nodes that keep it could be exchanged. */
+  /** The legacy format, without the DIR's membership. */
   record Former(List<ServiceRecord> services, List<VolumeRecord> volumes)
       implements KryoSerializable {}
 
-  /** Of one, without its texts. */
+  /** Estimated size of one record, without its strings. */
   private static final int SERVICE = 100;
 
   private static final int VOLUME = 110;
@@ -64,7 +64,7 @@ public record DirectoryState(
     draining = List.copyOf(draining);
   }
 
-  /** What a disk has, in whichever form. */
+  /** Converts a stored state of either format. */
   static DirectoryState read(Object stored) {
     return stored instanceof Former f
         ? new DirectoryState(
@@ -72,7 +72,7 @@ public record DirectoryState(
         : (DirectoryState) stored;
   }
 
-  /** More than its bytes on disk are. */
+  /** An upper bound on the serialized size. */
   long sizeBytes() {
     long size = keepers.map(DirectoryState::bytes).orElse(0L);
     for (ServiceRecord s : services) {
@@ -101,7 +101,7 @@ public record DirectoryState(
     return text.getBytes(StandardCharsets.UTF_8).length;
   }
 
-  /** How many partitions without a log each MRC keeps. */
+  /** The number of unreplicated partitions on each MRC. */
   Map<NodeId, Long> alone() {
     return volumes.stream()
         .flatMap(v -> v.partitions().stream())
@@ -109,7 +109,7 @@ public record DirectoryState(
         .collect(Collectors.groupingBy(p -> p.members().getFirst(), Collectors.counting()));
   }
 
-  /** One that is being removed only where there is no other of that name. */
+  /** Finds a volume by name, preferring one that is not being removed. */
   Optional<VolumeRecord> volume(String name) {
     return volumes.stream()
         .filter(v -> v.name().equals(name))
@@ -123,13 +123,13 @@ public record DirectoryState(
     return new DirectoryState(services, next, keepers, protocol, sets, draining);
   }
 
-  /** With another durability of a volume; empty where it has that one. */
+  /** Changes a volume's durability; empty if it is unchanged. */
   Result<Optional<DirectoryState>> changed(String name, MetadataDurability durability) {
     return changed(
         name, Protocol.DURABILITY, "to change the durability", policy -> policy.with(durability));
   }
 
-  /** The same of a feature. */
+  /** Switches a volume's feature on or off; empty if it is unchanged. */
   Result<Optional<DirectoryState>> changed(String name, VolumeFeature feature, boolean isOn) {
     return changed(name, Protocol.GRANTS, "that", policy -> policy.with(feature, isOn));
   }
@@ -166,7 +166,7 @@ public record DirectoryState(
     return volumes.stream().filter(v -> v.id().equals(id)).findFirst();
   }
 
-  /** With sets that are new or others now. */
+  /** Adds or replaces replica sets. */
   DirectoryState with(List<OsdSet> changed) {
     List<OsdSet> next = new ArrayList<>(sets);
     next.removeIf(s -> changed.stream().anyMatch(c -> c.number() == s.number()));
@@ -192,9 +192,10 @@ public record DirectoryState(
   }
 
   /**
-   * With the newest that all its nodes speak. One that is away has to understand it later.
+   * Raises the protocol to the newest that all nodes support, including offline ones, which will
+   * need it later.
    *
-   * @param hasEnded whether one is not expected back
+   * @param hasEnded selects the nodes that are not expected to return
    */
   DirectoryState withSpokenProtocol(Predicate<ServiceRecord> hasEnded) {
     int spoken =

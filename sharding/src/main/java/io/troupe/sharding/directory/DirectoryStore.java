@@ -12,9 +12,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateStore;
 
-/** The directory as it lies in this node's store. */
+/** Reads the DIR's state from this node's store. */
 public final class DirectoryStore {
-  /** Under which it lies there, as a durable state. */
+  /** The persistence id of the DIR's durable state. */
   public static final String KEY = DirectoryEntity.PERSISTENCE_ID;
 
   private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -22,9 +22,9 @@ public final class DirectoryStore {
   private DirectoryStore() {}
 
   /**
-   * What this node has forbids that it keeps the directory with that setting; empty: nothing does.
+   * Returns an error message if this node's stored state conflicts with the replica count.
    *
-   * @param replicas of {@code troupe.directory}
+   * @param replicas the value of {@code troupe.directory.replicas}
    */
   public static Optional<String> objection(ActorSystem<?> system, int replicas) {
     if (replicas == 1) {
@@ -44,9 +44,9 @@ public final class DirectoryStore {
   }
 
   /**
-   * True if this node has never held the directory.
+   * Whether this node has never held the DIR.
    *
-   * @throws IllegalStateException if the store does not tell
+   * @throws IllegalStateException if the store cannot be read
    */
   public static boolean isEmpty(ActorSystem<?> system) {
     return read(system).isEmpty();

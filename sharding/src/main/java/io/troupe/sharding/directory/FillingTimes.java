@@ -11,13 +11,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * When members that are being filled will have everything, by what masters have told since they
- * began. Pure, and in memory only.
+ * Estimates the remaining backfill time of members from their masters' progress reports. Pure, and
+ * in memory only.
  */
 final class FillingTimes {
   private record Member(PartitionId partition, NodeId node) {}
 
-  /** What it had first, and has now. */
+  /** A member's first and latest reported percentage. */
   private record Progress(int from, Instant since, int percent) {}
 
   private final Map<Member, Progress> filling = new HashMap<>();
@@ -36,13 +36,13 @@ final class FillingTimes {
     }
   }
 
-  /** Nobody tells of others any more. */
+  /** Forgets all other partitions, which are no longer reported. */
   void retain(Set<PartitionId> partitions) {
     filling.keySet().removeIf(m -> !partitions.contains(m.partition()));
   }
 
   /**
-   * The same with the time that each member still takes; one that stands still takes ever longer.
+   * Adds each member's remaining time to a status. The estimate for a stalled member keeps growing.
    */
   PartitionStatus of(PartitionStatus p, Instant now) {
     return filling.isEmpty()

@@ -12,39 +12,38 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How the nodes of a replicated directory find together the first time, and how one that comes
- * later learns that there is one, for one of them, without Pekko, clock or I/O.
+ * One node's logic for bootstrapping a replicated DIR or discovering an existing one, without
+ * Pekko, clock or I/O.
  *
- * <p>When there are as many nodes with role dir as are to keep it, and none of them knows of a
- * directory, each writes down who they are. None takes part until it knows that all have written
- * the same: two that have written different names would count different majorities. From then on a
- * majority goes on alone, and its log tells who the members are.
+ * <p>When the configured number of DIR nodes is present and none knows of a DIR, each persists the
+ * member list. None participates until it knows that all have persisted the same list, since
+ * different lists would give different majorities. From then on a majority suffices, and the log
+ * defines the membership.
  *
- * <p>A node that has nothing, and hears that there is a directory, writes down that it is on
- * others, and never begins one. What it had before, if anything, is lost.
+ * <p>A node without state that learns of an existing DIR records that the DIR is on other nodes,
+ * and never bootstraps one. Any earlier state of that node is lost.
  *
- * <p>One that has kept a directory alone until now begins the log by itself, unless there is
- * another directory: it has agreed with nobody but itself.
+ * <p>A node that has held an unreplicated DIR starts the log alone, unless another DIR exists.
  */
 final class Founding {
   private final NodeId self;
   private final int replicas;
 
-  /** What others have said, as long as they are members. */
+  /** The member lists reported by current cluster members. */
   private final Map<NodeId, Optional<DirectoryMembers>> heard = new HashMap<>();
 
-  /** What is to be done. */
+  /** The node's next action. */
   sealed interface Next {
-    /** Look again later. */
+    /** Check again later. */
     record Wait(String forWhat) implements Next {}
 
-    /** To write it to the disk. */
+    /** Persist the member list. */
     record Write(DirectoryMembers members) implements Next {}
 
-    /** There is a directory; this node takes part if it is among them. */
+    /** The DIR exists; this node participates if it is listed. */
     record Formed(List<NodeId> nodes) implements Next {}
 
-    /** This node cannot keep the directory. */
+    /** This node cannot be a DIR member. */
     record Refuse(String why) implements Next {}
   }
 
@@ -58,11 +57,11 @@ final class Founding {
   }
 
   /**
-   * What to do now.
+   * Decides the next action.
    *
-   * @param mine what this node has on disk
-   * @param present the cluster's members with role dir, this one included
-   * @param mayFound whether there can be no other directory of this cluster
+   * @param mine this node's persisted member list
+   * @param present the cluster members with role dir, including this one
+   * @param mayFound whether the cluster certainly has no other DIR
    */
   Next next(Optional<DirectoryMembers> mine, Set<NodeId> present, boolean mayFound) {
     heard.keySet().retainAll(present);

@@ -25,11 +25,11 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 
 /**
- * Tells the other nodes with role dir what this one has on disk, and carries out what {@link
- * Founding} says. Goes on to answer when this node takes part: others may have missed it.
+ * Runs the DIR bootstrap protocol ({@link Founding}), and sends this node's member list to the
+ * other DIR nodes. It keeps replying after the bootstrap, since peers may have missed the list.
  */
 final class FoundingActor {
-  /** Of the actor of a node with role dir. */
+  /** The actor's name on each DIR node. */
   static final String NAME = "directory-members";
 
   private static final Duration LOOK = Duration.ofMillis(200);
@@ -37,9 +37,9 @@ final class FoundingActor {
   sealed interface Command {}
 
   /**
-   * What a node has on disk.
+   * A node's persisted member list.
    *
-   * @param nodes empty: nothing
+   * @param nodes empty if the node has none
    */
   record Standing(NodeId from, List<NodeId> nodes, boolean formed)
       implements Command, KryoSerializable {
@@ -68,7 +68,7 @@ final class FoundingActor {
   private final Founding founding;
   private String waitsFor = "";
 
-  /** Something was begun whose end is to be awaited. */
+  /** Whether an asynchronous step is in progress. */
   private boolean busy;
 
   private FoundingActor(
@@ -93,11 +93,11 @@ final class FoundingActor {
   }
 
   /**
-   * The actor of this node.
+   * Creates the actor.
    *
-   * @param create whether a directory may be founded in a cluster that others began
-   * @param takePart called once, with the nodes that keep the directory; perhaps without this one
-   * @param done when that is; fails where this node can keep none
+   * @param create whether a DIR may be bootstrapped in a cluster that other nodes started
+   * @param takePart called once with the DIR's members, which may exclude this node
+   * @param done completes when that call has completed; fails if this node cannot be a member
    */
   static Behavior<Command> create(
       NodeId self,
@@ -155,7 +155,7 @@ final class FoundingActor {
             ? Optional.empty()
             : Optional.of(new DirectoryMembers(s.nodes(), s.formed())));
     if (done.isDone() && !s.formed()) {
-      tell(s.from()); // it will not hear of this node by itself any more
+      tell(s.from()); // the periodic messages have stopped
     }
   }
 
@@ -213,7 +213,10 @@ final class FoundingActor {
     return found;
   }
 
-  /** In a cluster that began without them, the nodes of its directory may be away. */
+  /**
+   * Whether a DIR node started the cluster. Otherwise the cluster may have a DIR whose nodes are
+   * offline.
+   */
   private boolean beganWithTheDirectory() {
     Optional<Member> oldest = Optional.empty();
     for (Member m : cluster.state().getMembers()) {

@@ -17,24 +17,24 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Has a node with role dir take part in the directory as long as it is one of those that keep it or
- * are to, by what the directory itself says. A majority can go on without a word from anybody, so
- * that a member takes part first, and hears then whether it was replaced meanwhile.
+ * Keeps a DIR node in the DIR's group while the catalog lists it as a current or desired member. A
+ * restarted member participates first, since the quorum may need it, and learns afterwards whether
+ * it was replaced.
  */
 final class KeepingActor {
-  /** Of the actor of a node with role dir. */
+  /** The actor's name on each DIR node. */
   static final String NAME = "directory-keeping";
 
   private static final Duration LOOK = Duration.ofMillis(200);
 
-  /** This node's place in the group. */
+  /** Starts and removes this node's member of the group. */
   interface Place {
     CompletionStage<Group> join(Beginning beginning, List<NodeId> known);
 
-    /** This node takes part if the directory says so, and does not otherwise. */
+    /** Reports that this node's participation matches the catalog. */
     void complete();
 
-    /** False where it has to stay for now. */
+    /** Leaves the group, or completes with false if the member must stay for now. */
     CompletionStage<Boolean> leave(int view);
   }
 
@@ -42,7 +42,7 @@ final class KeepingActor {
 
   private record Look() implements Command {}
 
-  /** What was begun has ended well; the rest of it. */
+  /** An asynchronous step succeeded; holds its continuation. */
   private record Went(Runnable then) implements Command {}
 
   private record Failed(Throwable why) implements Command {}
@@ -54,7 +54,7 @@ final class KeepingActor {
   private final Place place;
   private Optional<Group> group = Optional.empty();
 
-  /** What this node's member was told last, and the disk has. */
+  /** The membership last passed to the local member and persisted. */
   private Optional<PartitionRecord> told = Optional.empty();
 
   private boolean busy;
@@ -73,11 +73,11 @@ final class KeepingActor {
   }
 
   /**
-   * The actor of this node.
+   * Creates the actor.
    *
-   * @param first how it begins; empty: it has no part in the directory until it is wanted
-   * @param known who keeps the directory, as far as this node knows
-   * @param begun when it has
+   * @param first how the member starts; empty to wait until this node is added
+   * @param known the DIR's members as far as this node knows
+   * @param begun completes once the member has started, or immediately if it waits
    */
   static Behavior<Command> create(
       NodeId self,
@@ -142,7 +142,7 @@ final class KeepingActor {
         then.run();
       }
       case Failed(Throwable why) -> {
-        busy = false; // the next look tries again
+        busy = false; // the next tick retries
         context.getLog().warn("event=not-done", why);
       }
     }
@@ -180,7 +180,10 @@ final class KeepingActor {
     }
   }
 
-  /** It is nobody's member any more before what it had is removed: it must not begin with less. */
+  /**
+   * Persists that this node is no longer a member before deleting its state, so that it never
+   * restarts as a member without it.
+   */
   private void leave(PartitionRecord keepers) {
     if (!told.equals(Optional.of(keepers))) {
       told = Optional.of(keepers);

@@ -17,26 +17,26 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Who is master of which partition, as masters tell each second, and who is to be: whom people
- * asked for, and else whoever has the fewest. Pure, and in memory only.
+ * Tracks each partition's master from the masters' reports, sent every second, and chooses
+ * hand-overs: manual ones first, then those that balance the load. Pure, and in memory only.
  *
- * <p>The balance is slow on purpose: a hand-over is a pause. One partition at a time moves, and
- * only to a node that has at least two fewer, so that none ever goes back for the balance's sake;
- * then it rests, longer where people moved it.
+ * <p>Balancing is deliberately slow, because a hand-over pauses the partition. One partition moves
+ * at a time, and only to a node with at least two masterships fewer, so balancing never moves it
+ * back. A cooldown follows, which is longer after a manual move.
  */
 final class Masterships {
-  /** What was not told again for so long may be another's by now. */
+  /** An older report may no longer name the current master. */
   private static final Duration COUNTS = Duration.ofSeconds(5);
 
-  /** For so long a master is asked to hand over; who asked has to ask again then. */
+  /** How long a master is asked to hand over. After that, the request must be repeated. */
   private static final Duration TRIED = Duration.ofSeconds(30);
 
   private static final Duration RESTS = Duration.ofMinutes(10);
   private static final Duration RESTS_WHERE_ASKED = Duration.ofHours(1);
 
   /**
-   * Longer than a member that cannot read a record waits before it hands over again: until then it
-   * would have to answer with failures.
+   * Exceeds the time for which a member with an unreadable record waits before handing over again,
+   * during which it would return errors.
    */
   private static final Duration SPARED = Duration.ofMinutes(15);
 
@@ -44,12 +44,14 @@ final class Masterships {
 
   private record Asked(NodeId to, Instant until) {}
 
-  /** How often the balance moves one; zero: never. */
+  /** The interval between balancing moves; zero disables them. */
   private final Duration pace;
 
   private final Map<PartitionId, Heard> heard = new HashMap<>();
 
-  /** Of sets; a master that has just begun, or is about to go, does not know it. */
+  /**
+   * The last reported size of each set, kept because a new or departing master does not know it.
+   */
   private final Map<PartitionId, Long> bytes = new HashMap<>();
 
   private final FillingTimes filling = new FillingTimes();
@@ -57,20 +59,20 @@ final class Masterships {
   private final Map<PartitionId, Instant> rests = new HashMap<>();
 
   /**
-   * Who is to be master since the balance, or people, said so.
+   * A hand-over that a master was asked to perform.
    *
-   * @param until after that the master has not followed: who was to take it lacked something
+   * @param until the deadline after which it counts as failed, because the successor lagged
    */
   private record Told(NodeId to, Instant until) {}
 
   private final Map<PartitionId, Told> told = new HashMap<>();
 
-  /** A master that has left a partition to another by itself. */
+  /** A master that gave up a partition without being asked. */
   private record Left(NodeId master, Instant until) {}
 
   private final Map<PartitionId, Left> left = new HashMap<>();
 
-  /** When the processes of nodes began. */
+  /** The start time of each node's process. */
   private final Map<NodeId, Instant> began = new HashMap<>();
 
   /** The start time of each node's process, if that start was a restart. */
@@ -107,8 +109,8 @@ final class Masterships {
 
   /**
    * Records the start time of a node's process. A restart explains why the node lost its
-   * partitions, so the balance may return them at once. A node that keeps restarting has to wait
-   * for their cooldown, because each of its crashes would cost another failover.
+   * partitions, so the balancer may return them immediately. A node that keeps restarting has to
+   * wait for their cooldown, because each of its crashes would cost another failover.
    */
   void began(NodeId node, Instant at) {
     Instant before = began.put(node, at);
@@ -122,7 +124,7 @@ final class Masterships {
     left.values().removeIf(l -> l.master().equals(node));
   }
 
-  /** What masters told lately. */
+  /** Drops expired state and returns the recent reports. */
   List<PartitionStatus> now(Instant now) {
     heard.values().removeIf(h -> now.isAfter(h.at().plus(COUNTS)));
     asked.values().removeIf(a -> now.isAfter(a.until()));
@@ -134,22 +136,22 @@ final class Masterships {
     return heard.values().stream().map(h -> filling.of(h.status(), now)).toList();
   }
 
-  /** How much a set holds, as a master told last; 0 where none has. */
+  /** The last reported size of a set, or 0 if there was no report. */
   long bytes(OsdSet set) {
     return bytes.getOrDefault(OsdSet.log(set.number()), 0L);
   }
 
-  /** Somebody wants that node to be master. */
+  /** Requests a manual move of the master. */
   void ask(PartitionId partition, NodeId to, Instant now) {
     asked.put(partition, new Asked(to, now.plus(TRIED)));
     rests.put(partition, now.plus(RESTS_WHERE_ASKED));
   }
 
   /**
-   * What a master is to hand over now.
+   * The hand-overs that a master should perform now.
    *
-   * @param alone how many partitions without a log a node serves
-   * @param online whether a node was heard of lately
+   * @param alone the number of unreplicated partitions on each node
+   * @param online whether a node has sent a recent heartbeat
    */
   List<Handover> of(NodeId master, Map<NodeId, Long> alone, Predicate<NodeId> online, Instant now) {
     List<PartitionStatus> all = now(now);
@@ -164,7 +166,7 @@ final class Masterships {
     Instant until = now.plus(TRIED);
     if (handovers.isEmpty() && !pace.isZero() && !now.isBefore(nextAt)) {
       Map<NodeId, Long> counts = new HashMap<>(alone);
-      // One that is on its way counts where it goes to.
+      // A partition being handed over counts for its destination.
       all.forEach(
           p -> {
             Told t = told.get(p.partition());
@@ -174,7 +176,7 @@ final class Masterships {
           .ifPresent(
               h -> {
                 nextAt = now.plus(pace);
-                rests.put(h.partition(), until); // longer once it has another master
+                rests.put(h.partition(), until); // extended once the hand-over succeeds
                 handovers.add(h);
               });
     }
@@ -203,7 +205,10 @@ final class Masterships {
     return Optional.empty();
   }
 
-  /** Whoever is master next has to find out what its members lack. */
+  /**
+   * Whether a set is backfilling. It is not moved then, since a new master would have to rediscover
+   * the missing data.
+   */
   private static boolean isFillingSet(PartitionStatus p) {
     return OsdSet.ofLog(p.partition()) != 0
         && p.members().stream().anyMatch(m -> !m.votes() || m.percent() < 100);

@@ -9,7 +9,7 @@ import io.troupe.lsm.WriteBatch;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Who keeps the directory, as it lies in this node's store. Thread-safe. */
+/** Persists the DIR's member list in this node's store. Thread-safe. */
 final class MembersStore {
   private static final byte[] KEY = "members".getBytes(UTF_8);
 
@@ -17,24 +17,27 @@ final class MembersStore {
   private final Index index;
   private volatile Optional<DirectoryMembers> known;
 
-  /** May wait for the disk. */
+  /** Loads the list. May block on the disk. */
   MembersStore(Store store) {
     this.store = store;
     this.index = store.index("directory");
     this.known = store.get(index, KEY).map(DirectoryMembers::decoded);
   }
 
-  /** What was read or written last. */
+  /** The list that was last read or written. */
   Optional<DirectoryMembers> known() {
     return known;
   }
 
-  /** Takes that for known where nothing is, without writing it. */
+  /** Uses the given list if none is known, without persisting it. */
   void suppose(DirectoryMembers members) {
     known = known.or(() -> Optional.of(members));
   }
 
-  /** Done when it is on the disk, nearly full as that may be: without it nobody takes part. */
+  /**
+   * Writes the list durably, even on a nearly full disk, since the node cannot participate without
+   * it.
+   */
   CompletionStage<DirectoryMembers> write(DirectoryMembers members) {
     return store
         .commit(new WriteBatch().put(index, KEY, members.encoded()).reclaiming(), Durability.SYNC)

@@ -10,15 +10,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Which partitions of the volumes that are being made or removed have done what they were asked
- * for. After a restart all are asked again, which does no harm.
+ * Tracks which partitions have acknowledged their volume's creation or removal. After a restart all
+ * are asked again, which is harmless.
  */
 final class PartitionAnswers {
   private record Done(VolumeRecord.State state, Set<PartitionId> partitions) {}
 
   private final Map<VolumeId, Done> volumes = new HashMap<>();
 
-  /** Those that have yet to do what the record calls for. */
+  /** The partitions that have not acknowledged the volume's current state. */
   List<PartitionId> missing(VolumeRecord volume) {
     Done done = volumes.get(volume.id());
     return done == null || done.state() != volume.state()
@@ -26,7 +26,7 @@ final class PartitionAnswers {
         : volume.partitionIds().stream().filter(p -> !done.partitions().contains(p)).toList();
   }
 
-  /** One has done it; true when it was the last one. */
+  /** Records an acknowledgement, and returns true if it was the last. */
   boolean add(VolumeRecord volume, PartitionId partition) {
     Done done =
         volumes.compute(

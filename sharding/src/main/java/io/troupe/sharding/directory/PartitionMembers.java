@@ -17,16 +17,16 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Who keeps which partition, and the directory itself, as the catalog has it: notes who is wanted,
- * and follows what masters tell. Pure.
+ * Updates the members of partitions and of the DIR in the catalog: the desired members on request,
+ * and the current ones from masters' reports. Pure.
  */
 final class PartitionMembers {
   private PartitionMembers() {}
 
   /**
-   * The catalog with others wanted for a partition; empty where nothing in it changes.
+   * Changes a partition's desired members; empty if the catalog is unchanged.
    *
-   * @param online whether an MRC was heard of lately
+   * @param online whether an MRC has sent a recent heartbeat
    */
   static Result<Optional<DirectoryState>> change(
       DirectoryState state,
@@ -48,9 +48,9 @@ final class PartitionMembers {
   }
 
   /**
-   * The catalog with others wanted for the directory itself; empty where nothing in it changes.
+   * Changes the DIR's desired members; empty if the catalog is unchanged.
    *
-   * @param online whether a node with role dir was heard of lately
+   * @param online whether a DIR node has sent a recent heartbeat
    */
   static Result<Optional<DirectoryState>> changeKeepers(
       DirectoryState state, PartitionChange change, Predicate<NodeId> online) {
@@ -156,7 +156,7 @@ final class PartitionMembers {
     return Result.failed(Errno.EAGAIN, "node " + node + " is offline");
   }
 
-  /** The catalog after masters told who keeps their partitions; empty where it knew all that. */
+  /** Applies the memberships that masters reported; empty if the catalog is unchanged. */
   static Optional<DirectoryState> reported(DirectoryState state, List<PartitionStatus> partitions) {
     DirectoryState next = state;
     for (PartitionStatus p : partitions) {
@@ -194,7 +194,10 @@ final class PartitionMembers {
         .orElse(state);
   }
 
-  /** Before a master has opened a set it tells of nobody that he has everything. */
+  /**
+   * Marks a new set as initialized once its master reports a complete replica, which it does only
+   * after opening the set.
+   */
   private static DirectoryState begun(DirectoryState state, int number, PartitionStatus p) {
     return state.sets().stream()
         .filter(s -> s.number() == number && s.begins())
@@ -204,7 +207,7 @@ final class PartitionMembers {
         .orElse(state);
   }
 
-  /** The catalog after its own group told who keeps it; empty where it knew that. */
+  /** Applies the membership of the DIR's own group; empty if the catalog is unchanged. */
   static Optional<DirectoryState> reported(DirectoryState state, GroupStatus group) {
     List<NodeId> members = voters(group.members());
     Optional<PartitionRecord> before = state.keepers();

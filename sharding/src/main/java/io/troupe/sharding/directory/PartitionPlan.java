@@ -17,7 +17,7 @@ import java.util.Map;
 final class PartitionPlan {
   private PartitionPlan() {}
 
-  /** Each goes to the MRCs that have the fewest, so that all have about as many to serve. */
+  /** Places each partition on the MRCs with the fewest partitions, to balance their load. */
   static Result<List<PartitionRecord>> partitions(
       DirectoryState state, int metadataReplicas, int count, List<NodeId> online) {
     if (count < 1 || count > DirectoryCore.MAX_PARTITIONS) {
@@ -41,7 +41,7 @@ final class PartitionPlan {
     return Result.ok(planned);
   }
 
-  /** MRCs on different hosts and in different zones, and then those with the fewest partitions. */
+  /** Chooses MRCs, preferring different hosts and zones, and then the fewest partitions. */
   private static Result<List<NodeId>> members(
       DirectoryState state, Map<NodeId, Integer> load, int metadataReplicas, List<NodeId> online) {
     if (metadataReplicas < 1 || metadataReplicas > DirectoryCore.MAX_METADATA_REPLICAS) {

@@ -17,26 +17,25 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which OSDs keep content together. There are as many sets as OSDs, whatever the number of files:
- * then each can serve as much as the others, and for one that is lost several make up. A set is
- * spread over hosts and zones as far as there are any with room, and larger disks are in more sets.
- * Pure.
+ * Chooses the OSDs of replica sets. There are as many sets as OSDs, regardless of the number of
+ * files, so that load is even and several OSDs share the recovery of a lost one. A set is spread
+ * over hosts and zones as far as free space allows, and larger disks are in more sets. Pure.
  */
 final class SetPlan {
-  /** Each has a log, and a lease. */
+  /** Limited because each set has a log and a lease. */
   private static final int MOST = 256;
 
-  /** Of its space: who has less free takes nothing, whatever is to be filled. */
+  /** An OSD with at most 1/50 of its capacity free counts as full and gets no backfill. */
   private static final int PART_FULL = 50;
 
   private SetPlan() {}
 
   /**
-   * The sets that are missing so that there are enough of that many members.
+   * Plans the additional sets needed for a replica count.
    *
-   * @param known all sets that there are
-   * @param online OSDs, at least as many as a set has members
-   * @param least how many sets one file needs
+   * @param known all existing sets
+   * @param online the online OSDs, at least as many as a set has members
+   * @param least the number of sets that one file needs
    */
   static List<OsdSet> missing(
       List<OsdSet> known, int members, List<ServiceRecord> online, int least) {
@@ -54,10 +53,10 @@ final class SetPlan {
   }
 
   /**
-   * The sets that are missing since OSDs have come, for each number of members that some set has:
-   * which of them files and directories ask for, only their MRCs know.
+   * Plans the additional sets needed after OSDs were added. It covers every existing replica count,
+   * since only the MRCs know which are in use.
    *
-   * @param staying OSDs
+   * @param staying the eligible OSDs
    */
   static List<OsdSet> grown(List<OsdSet> known, List<ServiceRecord> staying) {
     List<OsdSet> all = new ArrayList<>(known);
@@ -70,15 +69,14 @@ final class SetPlan {
   }
 
   /**
-   * The next sets that are to have others in the place of members that are gone, and of those to
-   * come that are full or drain, and so never will have everything. Those that can lose the fewest
-   * come first, and few at a time: copying takes from what clients get. One of which no majority is
-   * there cannot change, and keeps nobody else waiting.
+   * Plans replacements for lost members, and for joining members that are full or draining and so
+   * cannot finish their backfill. The most degraded sets come first, a few at a time, because
+   * backfill competes with clients. A set without a quorum cannot change and does not delay others.
    *
-   * @param online OSDs
-   * @param takers those of them that may get something
-   * @param gone for good, or for so long that nobody waits any more
-   * @param bytes how much a set holds; 0 where nobody knows
+   * @param online the online OSDs
+   * @param takers the online OSDs that may receive data
+   * @param gone whether an OSD is decommissioned or has been offline too long
+   * @param bytes the size of a set, or 0 if unknown
    */
   static List<OsdSet> heal(
       List<OsdSet> known,
@@ -104,7 +102,8 @@ final class SetPlan {
                     .thenComparing(s -> s.keepers().members().size()))
             .toList();
     for (OsdSet set : mostEndangeredFirst) {
-      // Who was to take a place may be gone, too: that one is waited for by nobody.
+      // The replacement may be lost too. A set that is already changing does not count against the
+      // limit.
       boolean isUnderWay = !set.keepers().isSettled();
       if (isUnderWay || left > 0) {
         List<ServiceRecord> withRoom =
@@ -125,9 +124,9 @@ final class SetPlan {
   }
 
   /**
-   * Whose place is to be given to another one, if anybody's.
+   * The member to replace, if any.
    *
-   * @param inVain who will not get everything, if he has not yet
+   * @param inVain whether an OSD would be unable to finish a backfill
    */
   private static Optional<NodeId> lost(
       OsdSet set, Predicate<NodeId> gone, Predicate<NodeId> inVain) {
@@ -151,8 +150,8 @@ final class SetPlan {
   }
 
   /**
-   * Whether one has room for what the set holds, beside what it is still to get of others. Who is
-   * full takes nothing of any set that it is in, and so ends what clients write to all of them.
+   * Whether an OSD has space for the set in addition to its pending backfills. A full OSD blocks
+   * client writes to all its sets.
    */
   private static boolean fits(
       ServiceRecord taker, OsdSet set, Stream<OsdSet> all, ToLongFunction<OsdSet> bytes) {
@@ -174,8 +173,8 @@ final class SetPlan {
   }
 
   /**
-   * The same where nobody has said how much that is: at most as much as its members hold of each of
-   * theirs.
+   * Like {@link #fits} for a set of unknown size, which is estimated from its members' average
+   * usage per set.
    */
   private static boolean mayFit(
       ServiceRecord taker, OsdSet set, List<ServiceRecord> online, Map<NodeId, Integer> load) {
@@ -195,7 +194,7 @@ final class SetPlan {
     return services.stream().map(ServiceRecord::node).collect(Collectors.toSet());
   }
 
-  /** Whether members change just now, and get on: nobody is away or full whom that waits for. */
+  /** Whether a membership change is in progress and not blocked by an offline or full OSD. */
   private static boolean isFilling(OsdSet set, Set<NodeId> there, Set<NodeId> full) {
     PartitionRecord keepers = set.keepers();
     return !keepers.isSettled()
@@ -205,7 +204,7 @@ final class SetPlan {
                 n -> keepers.members().contains(n) || (there.contains(n) && !full.contains(n)));
   }
 
-  /** With another one in the place of one that is lost; empty where there is nobody. */
+  /** Replaces a lost member; empty if there is no candidate. */
   private static Optional<OsdSet> healed(
       OsdSet set,
       NodeId lost,
@@ -238,9 +237,9 @@ final class SetPlan {
   }
 
   /**
-   * One with room, on a host and in a zone that have the fewest of the set, and with least to do. A
-   * witness is promoted only if no other OSD is placed as well, because the set then needs a new
-   * one.
+   * Picks an OSD, preferring free space, then the host and zone with the fewest members, then the
+   * lowest load. A witness is promoted only if no other OSD is placed as well, because the set then
+   * needs a new one.
    */
   private static ServiceRecord best(
       List<ServiceRecord> candidates,
@@ -275,21 +274,24 @@ final class SetPlan {
     return a.host().equals(b.host());
   }
 
-  /** Where no zone is said each host is one. */
+  /** Whether two OSDs share a zone. Without configured zones, each host is a zone. */
   private static boolean inOneZone(ServiceRecord a, ServiceRecord b) {
     boolean said = !a.zone().isEmpty() && !b.zone().isEmpty();
     return said ? a.zone().equals(b.zone()) : onOneHost(a, b);
   }
 
-  /** What the last of so many sets costs on an OSD: the same on all where each has its share. */
+  /**
+   * The marginal cost of an OSD's last set, which is equal on all OSDs if load is proportional to
+   * capacity.
+   */
   private static double cost(ServiceRecord s, int sets) {
     return (2 * sets - 1) / (double) Math.max(1, s.capacityBytes());
   }
 
-  // ---- moving what is whole
+  // ---- rebalancing healthy sets
 
   /**
-   * What members of a set have in common.
+   * How many failure domains the members of a set share.
    *
    * @param hosts pairs on one host
    * @param zones pairs in one zone
@@ -318,17 +320,17 @@ final class SetPlan {
   }
 
   /**
-   * One place of one set that another OSD is better for.
+   * A candidate move of one replica to a better OSD.
    *
-   * @param less what the set's members have less in common then; never negative
-   * @param gain of the balance between the two OSDs
+   * @param less the reduction in shared failure domains
+   * @param gain the improvement in balance between the two OSDs
    */
   private record Move(OsdSet set, NodeId from, NodeId to, Crowding less, double gain) {}
 
   /**
-   * Whether no set gets other members just now.
+   * Whether no set is actively changing its members.
    *
-   * @param online OSDs
+   * @param online the online OSDs
    */
   static boolean isAtRest(List<OsdSet> known, List<ServiceRecord> online) {
     Set<NodeId> there = nodes(online);
@@ -337,15 +339,15 @@ final class SetPlan {
   }
 
   /**
-   * The next set that is to have another member in the place of one that is there: of one that
-   * drains, then of one that shares its host or zone with another, then of one that is in more sets
-   * than its share while an OSD that came later is in fewer. One at a time, and only when nothing
-   * else is under way; each makes it better, so that it comes to an end.
+   * Plans the next move of a healthy replica: first off a draining OSD, then out of a shared host
+   * or zone, then from an overloaded OSD to an underloaded one. One replica moves at a time, and
+   * only while no other change is active. Each move improves the placement, so the process
+   * terminates.
    *
-   * @param online OSDs
-   * @param drains whether one is to hold nothing any more
-   * @param balances whether places move for any other reason
-   * @param bytes how much a set holds; 0 where nobody knows
+   * @param online the online OSDs
+   * @param drains whether an OSD is being drained
+   * @param balances whether replicas also move for reasons other than draining
+   * @param bytes the size of a set, or 0 if unknown
    */
   static Optional<OsdSet> move(
       List<OsdSet> known,
@@ -364,7 +366,7 @@ final class SetPlan {
       List<NodeId> members = set.keepers().members();
       List<ServiceRecord> there = records(online, members);
       if (!set.keepers().isSettled() || there.size() < members.size()) {
-        continue; // it is not the time to have it copied for anything else
+        continue; // do not move a degraded or changing set
       }
       List<ServiceRecord> withRoom =
           takers.stream().filter(t -> fits(t, set, known.stream(), bytes)).toList();

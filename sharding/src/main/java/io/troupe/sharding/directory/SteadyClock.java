@@ -5,9 +5,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * Tells for how long somebody was silent, whatever happens to the machine's clock. It is looked at
- * all the time: where two looks lie far apart, or in the wrong order, the clock was set or the
- * machine slept, and none of that is anybody's silence.
+ * A monotonic clock for measuring how long services have been silent. It is read frequently, so a
+ * large or backward step means that the system clock was set or the machine slept, and is ignored.
  */
 final class SteadyClock implements InstantSource {
   private final InstantSource clock;

@@ -6,30 +6,30 @@ import io.troupe.sharding.group.GroupStatus;
 import io.troupe.sharding.group.Mastership;
 import java.time.Instant;
 
-/** By what right a node serves the directory. */
+/** A node's right to serve the DIR. */
 @FunctionalInterface
 public interface Tenure {
-  /** Of the only node that keeps it. */
+  /** The permanent leadership of a single-node DIR. */
   Tenure ALONE = () -> new Mastership(new Epoch(1), Instant.MAX);
 
-  /** As it is now. */
+  /** This node's current epoch and lease. */
   Mastership mastership();
 
-  /** Who keeps the directory, as their log says; of one that does not serve without members. */
+  /** The DIR's membership according to its log. It lists no members unless this node is serving. */
   default GroupStatus group() {
     return GroupStatus.NONE;
   }
 
-  /** Whether those who keep the directory take what needs room; each answers for its own disk. */
+  /** Whether the DIR's members accept writes that need space; each reports on its own disk. */
   default boolean hasRoom() {
     return true;
   }
 
-  /** Whether a node that has room is about to serve instead of this one, which has none. */
+  /** Whether this node is full and about to hand over to one that has space. */
   default boolean getsRoom() {
     return false;
   }
 
-  /** Has another member serve. */
+  /** Hands over to another member. */
   default void moveTo(NodeId node) {}
 }

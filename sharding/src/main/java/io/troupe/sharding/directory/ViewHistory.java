@@ -22,25 +22,28 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * What one incarnation of the DIR has told, and when each part of it changed last, so that whoever
- * knows an older view is told the difference. A version is one content.
+ * The view that one DIR incarnation publishes, with the version at which each part last changed, so
+ * that holders of older views get only the difference. A version always has the same content.
  */
 final class ViewHistory {
-  /** Beyond so many things that are gone, views from before them are told everything. */
+  /** Above this number tombstones are purged, and holders of older views get the full view. */
   private static final int MAX_GONE = 10_000;
 
-  /** Free space counts as changed when it differs by this part of the disk, or of what was free. */
+  /**
+   * Free space counts as changed if it differs by more than 1/128 of the capacity or 1/8 of the
+   * previous free space.
+   */
   private static final int PART_OF_DISK = 128;
 
   private static final int PART_OF_FREE = 8;
 
   /**
-   * Or by so much for each service: df(1) shows what was written a moment ago, and of many disks
-   * that fill at the same time not each tells it every second.
+   * A change of this size times the number of services also counts. So df(1) reflects recent
+   * writes, while many filling disks do not each change the view every second.
    */
   private static final long BYTES_PER_SERVICE = 16L << 20;
 
-  /** Load counts as changed when it differs by more than this part: it is never steady. */
+  /** Load always fluctuates, so it counts as changed only if it differs by more than a quarter. */
   private static final int PART_OF_LOAD = 4;
 
   private final Changes<NodeId, ServiceStatus> services =
@@ -58,7 +61,7 @@ final class ViewHistory {
     version = new ViewVersion(incarnation, 1);
   }
 
-  /** Notes how things are now, where there are no sets of OSDs. */
+  /** Records the current state, without replica sets. */
   void note(
       List<ServiceStatus> nowServices,
       List<VolumeRecord> nowVolumes,
@@ -67,7 +70,7 @@ final class ViewHistory {
     note(nowServices, nowVolumes, nowKeepers, nowProtocol, List.of());
   }
 
-  /** Notes how things are now. */
+  /** Records the current state. */
   void note(
       List<ServiceStatus> nowServices,
       List<VolumeRecord> nowVolumes,
@@ -86,7 +89,7 @@ final class ViewHistory {
     }
   }
 
-  /** All that was noted last. */
+  /** The full current view. */
   DirectoryView view() {
     return new DirectoryView(
         version,
@@ -97,12 +100,11 @@ final class ViewHistory {
         sets.changedAfter(-1));
   }
 
-  /** From that view to what was noted last. */
+  /** The changes from the given version to the current one. */
   DirectoryNews since(ViewVersion known) {
     boolean all =
         known.incarnation() != version.incarnation()
-            || known.number()
-                > version.number() // of a directory that has been replaced by its copy
+            || known.number() > version.number() // the DIR was restored from a backup
             || known.number() < Math.max(services.forgotten, volumes.forgotten);
     long after = all ? -1 : known.number();
     return new DirectoryNews(
@@ -117,7 +119,10 @@ final class ViewHistory {
         sets.changedAfter(after));
   }
 
-  /** How long one was silent changes all the time, and tells nothing while it is online. */
+  /**
+   * Whether a status has no significant change. The silence is ignored: it changes constantly, and
+   * is irrelevant while a service is online.
+   */
   private boolean isSame(ServiceStatus told, ServiceStatus now) {
     ServiceRecord before = told.record();
     ServiceRecord after = now.record();
@@ -140,12 +145,12 @@ final class ViewHistory {
     private final Function<V, K> key;
     private final BiPredicate<V, V> same;
 
-    /** In the order in which they came; an empty one is gone. */
+    /** The entries in insertion order; an empty value is a tombstone. */
     private final Map<K, Told<V>> all = new LinkedHashMap<>();
 
     private int gone;
 
-    /** The last change of something that is not even remembered as gone. */
+    /** The version at which tombstones were last purged. */
     private long forgotten;
 
     private record Told<V>(Optional<V> value, long number) {}

@@ -13,12 +13,13 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Asks the partitions of volumes for what their records say is to be done. */
+/**
+ * Asks a volume's partitions to initialize or destroy themselves, according to the volume's state.
+ */
 final class VolumeWork {
-  /** When it is clear that no answer will come. */
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
-  /** What a partition answered to the request that its volume's record called for then. */
+  /** A partition's reply, with the volume record that caused the request. */
   record Answered(VolumeRecord asked, PartitionId partition, Result<Done> result)
       implements DirectoryCommand.Local {}
 
@@ -32,7 +33,7 @@ final class VolumeWork {
     this.volumes = volumes;
   }
 
-  /** Requests may be repeated. */
+  /** Asks all partitions that have not acknowledged. Requests are idempotent. */
   void ask(VolumeRecord volume) {
     if (volume.state() != VolumeRecord.State.ACTIVE) {
       answers.missing(volume).forEach(partition -> ask(volume, partition));
@@ -49,7 +50,7 @@ final class VolumeWork {
             : new VolumeCommand.Destroy(ear));
   }
 
-  /** Hears one answer, and goes. */
+  /** Spawns an actor that forwards one reply or a timeout, and stops. */
   private ActorRef<Result<Done>> ear(VolumeRecord asked, PartitionId partition) {
     ActorRef<DirectoryCommand> self = context.getSelf();
     return context.spawnAnonymous(
@@ -67,12 +68,12 @@ final class VolumeWork {
             }));
   }
 
-  /** Whether the partition has yet to do what it was asked for. */
+  /** Whether the partition has not acknowledged the request yet. */
   boolean isMissing(Answered answer) {
     return answers.missing(answer.asked()).contains(answer.partition());
   }
 
-  /** One has done it; true when it was the last one of its volume. */
+  /** Records an acknowledgement, and returns true if it was the volume's last. */
   boolean isLast(Answered answer) {
     return answers.add(answer.asked(), answer.partition());
   }

@@ -95,7 +95,10 @@ final class WitnessPlan {
     }
   }
 
-  /** A working witness is exchanged only while its set is healthy. */
+  /**
+   * Whether the candidate is better placed than the working witness, which is replaced only while
+   * its set is healthy.
+   */
   private static boolean isBetter(
       ServiceRecord candidate, OsdSet set, List<ServiceRecord> staying) {
     return set.keepers().isSettled()

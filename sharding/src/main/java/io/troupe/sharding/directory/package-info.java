@@ -1,7 +1,6 @@
 /**
- * The DIR: one entity that knows all services and volumes. What it knows of the catalog is durable,
- * what it knows of heartbeats is not. Start with {@link
- * io.troupe.sharding.directory.DirectoryEntity}.
+ * The DIR: the entity that registers all services and volumes. Its catalog is durable; heartbeat
+ * state is kept only in memory. Start with {@link io.troupe.sharding.directory.DirectoryEntity}.
  */
 @NullMarked
 package io.troupe.sharding.directory;

@@ -14,23 +14,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out what a member's silence means, by connecting to its port: the system that it runs on
- * answers for it, however busy or stopped the process is, and refuses once there is none. Never
- * blocks; thread-safe.
+ * Probes a silent member's TCP port. The kernel accepts the connection even if the process is busy
+ * or stopped, and refuses it once the process has exited. Non-blocking and thread-safe.
  */
 public final class Door {
-  /** Between two knocks, and how long each may take. */
+  /** The minimum time between two probes. */
   private static final Duration AGAIN = Duration.ofMillis(500);
 
   private static final Duration LIMIT = Duration.ofSeconds(1);
 
-  /** What came of knocking. */
+  /** The result of a probe. */
   public enum Answer {
-    /** Nothing yet, or nothing at all: the host is gone, or no way leads there. */
+    /** No result yet, or the host is down or unreachable. */
     NONE,
-    /** Somebody listens. */
+    /** A process is listening. */
     OPENED,
-    /** The host is there, and nobody listens: the process has ended. */
+    /** The host is up, but the process has exited. */
     REFUSED
   }
 
@@ -41,7 +40,7 @@ public final class Door {
   private boolean answered;
   private Answer answer = Answer.NONE;
 
-  /** Of whatever can be knocked at. */
+  /** Creates a probe with a custom connector. */
   Door(Supplier<CompletionStage<Answer>> knock, LongSupplier nanos) {
     this.knock = knock;
     this.nanos = nanos;
@@ -52,8 +51,8 @@ public final class Door {
   }
 
   /**
-   * The answer to the last knock, if that was after a point of time. Knocks again where it is time
-   * to.
+   * Returns the last result if its probe started at or after the given time, and starts another
+   * probe if one is due.
    */
   synchronized Answer since(long then) {
     long now = nanos.getAsLong();
@@ -75,14 +74,14 @@ public final class Door {
     answer = found;
   }
 
-  /** Another thread looks the name up. */
+  /** Resolves the host name on another thread, and probes. */
   private static CompletionStage<Answer> connect(String host, int port) {
     return CompletableFuture.supplyAsync(() -> new InetSocketAddress(host, port))
         .thenCompose(Door::knock)
         .exceptionally(failure -> Answer.NONE);
   }
 
-  /** Knocks once; done within a second. */
+  /** Probes once. Completes within a second. */
   public static CompletionStage<Answer> knock(InetSocketAddress address) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     AsynchronousSocketChannel channel;
@@ -102,7 +101,7 @@ public final class Door {
 
           @Override
           public void failed(Throwable why, CompletableFuture<Answer> to) {
-            // The system's own limit, the other cause of this exception, is far beyond ours.
+            // The kernel's connect timeout also causes this exception, but is far longer than ours.
             to.complete(why instanceof ConnectException ? Answer.REFUSED : Answer.NONE);
           }
         });
@@ -115,7 +114,7 @@ public final class Door {
     try {
       channel.close();
     } catch (IOException e) {
-      // Nothing was sent through it.
+      // Nothing was sent, so nothing is lost.
     }
   }
 }

@@ -23,18 +23,17 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
 
-/** Looks at the members again and again, and carries out what {@link DowningRule} says. */
+/** Periodically checks the cluster members, and evicts those that {@link DowningRule} selects. */
 final class DowningActor {
   private static final Duration LOOK = Duration.ofMillis(200);
 
-  /** An answer at a door says nothing about later. */
+  /** Older probe results are ignored. */
   private static final Duration RECENT = Duration.ofSeconds(2);
 
   private record Look() {}
 
   private DowningActor() {}
 
-  /** Of this member. */
   static Behavior<Object> create(DowningRule.Patience patience) {
     return Behaviors.setup(
         context -> {
@@ -110,9 +109,9 @@ final class DowningActor {
   }
 
   /**
-   * All members.
+   * Describes all members.
    *
-   * @param doors of those that are not reached, kept from one look to the next
+   * @param doors the probes of unreachable members, kept between checks
    */
   private static List<DowningRule.Peer> peers(
       Cluster cluster, Registry registry, Map<Address, Door> doors) {
@@ -138,7 +137,7 @@ final class DowningActor {
     return peers;
   }
 
-  /** What somebody has said of the node is more than an answer at its door. */
+  /** Probes a member. A decommissioned node counts as exited without a probe. */
   private static Door.Answer silence(Member m, Registry registry, Map<Address, Door> doors) {
     return Members.nodeOf(m).filter(registry::isGivenUp).isPresent()
         ? Door.Answer.REFUSED
@@ -152,13 +151,16 @@ final class DowningActor {
         .since(System.nanoTime() - RECENT.toNanos());
   }
 
-  /** A node with role dir may also wait to be one of them, or have been one. */
+  /**
+   * Whether a node is a current DIR member. A node with role dir may also be a future or former
+   * one.
+   */
   private static boolean keeps(Member m, List<NodeId> keepers) {
     return m.hasRole(Role.DIR.label())
         && (keepers.isEmpty() || Members.nodeOf(m).filter(keepers::contains).isPresent());
   }
 
-  /** Where it is not known who keeps the directory, as the members with role dir say. */
+  /** The number of DIR members, taken from the cluster roles if the membership is unknown. */
   private static int directories(Cluster cluster, List<NodeId> keepers) {
     if (!keepers.isEmpty()) {
       return keepers.size();

@@ -11,41 +11,41 @@ import java.util.Set;
 import org.apache.pekko.actor.Address;
 
 /**
- * Decides which members are gone, for one member, without clock or I/O.
+ * Decides which members this node evicts, without clock or I/O.
  *
- * <p>What a node owns lies on its disk and moves nowhere when it fails, so that two sides of a
- * broken network never serve the same thing, and no side has to end itself. It is enough that one
- * node decides: the one that holds the DIR. Without it nobody joins anyway, and the others wait for
- * it as they are.
+ * <p>A node's data stays on its disk when it fails, so the two sides of a network partition never
+ * serve the same shard, and neither has to shut down. The DIR node decides alone. Without it no
+ * node can join anyway, and the others wait for it.
  *
- * <p>It may also be the one that is cut off: who finds no way to more than half of the others takes
- * none of these out, unless somebody from another host has just got through to it. Nothing is lost
- * by that: it is joined by nobody meanwhile, or hears from who wants to.
+ * <p>The DIR node may itself be isolated. If more than half of the other members are on unreachable
+ * hosts, it evicts none of those, unless a node on another host has just contacted it. This delays
+ * no join, since a joining node makes such contact.
  *
- * <p>Where several nodes hold the DIR, one of those that see a majority of them decides: the one
- * with the lowest address, so that they do not all speak at once. Two sides of a broken network
- * cannot both have a majority, so that they never take each other out.
+ * <p>With several DIR nodes, the one with the lowest address decides among those that reach a
+ * majority of them. Only one side of a partition can have a majority, so the sides never evict each
+ * other.
  */
 final class DowningRule {
   private static final Comparator<Address> BY_ADDRESS =
       Comparator.comparing((Address a) -> a.getHost().orElse(""))
           .thenComparing(a -> a.getPort().orElse(0));
 
-  /** Who wants to join comes twice a second. */
+  /** A joining node makes contact twice a second. */
   private static final Duration VISIT = Duration.ofSeconds(3);
 
   private final Address self;
   private final Patience patience;
   private final Map<Address, Long> unreachableSince = new HashMap<>();
 
-  /** Until then it is known not to be cut off. */
+  /** The time until which this node is known not to be isolated. */
   private Optional<Long> connectedUntil = Optional.empty();
 
   /**
-   * How long a member has to be unreachable. One whose process has ended is taken out at once.
+   * How long a member must be unreachable to be evicted. A member whose process has exited is
+   * evicted immediately.
    *
-   * @param cutOff where no way leads to its host
-   * @param stuck where its process is there, and stands still or gets no time
+   * @param cutOff applies if the host is unreachable
+   * @param stuck applies if the process exists but is stopped or starved
    */
   record Patience(Duration cutOff, Duration stuck) {
     private long nanosWith(Door.Answer door) {
@@ -58,12 +58,12 @@ final class DowningRule {
   }
 
   /**
-   * A member.
+   * A cluster member.
    *
-   * @param node the node id that it has among its roles
-   * @param directory it has role dir
-   * @param reachable false if nobody, this member included, can reach it
-   * @param door what came of knocking there, if it is not
+   * @param node the node id from its roles
+   * @param directory whether it is a DIR member
+   * @param reachable false if it is marked unreachable and this node cannot reach it either
+   * @param door the probe result, if it is unreachable
    */
   record Peer(
       Address address,
@@ -72,22 +72,21 @@ final class DowningRule {
       boolean reachable,
       Door.Answer door) {}
 
-  /** The rule for a member. */
   DowningRule(Address self, Patience patience) {
     this.self = self;
     this.patience = patience;
   }
 
-  /** Somebody from another host has got through. */
+  /** Records that a node on another host has contacted this one. */
   void visited(long nowNanos) {
     connectedUntil = Optional.of(nowNanos + VISIT.toNanos());
   }
 
   /**
-   * Those to take out now.
+   * Returns the members to evict now.
    *
-   * @param peers all members, this one included
-   * @param directories how many nodes hold the DIR
+   * @param peers all members, including this one
+   * @param directories the number of DIR members
    */
   Set<Address> gone(Collection<Peer> peers, int directories, long nowNanos) {
     boolean decides = decides(peers, directories);
@@ -111,7 +110,8 @@ final class DowningRule {
       if (p.reachable()) {
         continue;
       }
-      // Its data directory has one owner at a time: who comes back under another address proves it.
+      // A data directory has one owner at a time, so a node's return at another address proves that
+      // the old process has exited.
       boolean replaced = p.node().filter(reachableNodes::contains).isPresent();
       long silent = nowNanos - unreachableSince.getOrDefault(p.address(), nowNanos);
       boolean mayBeOurFault = mayBeCutOff && p.door() == Door.Answer.NONE;
@@ -123,9 +123,9 @@ final class DowningRule {
   }
 
   /**
-   * Whether a member that does not listen to this one any more has taken it out, so that only a new
-   * start makes it a member again. A node of the DIR has; where there are several, not as long as
-   * most of them are reached without it: then it is the one that is alone, or about to end.
+   * Whether being quarantined by a member means that this node was evicted and must restart. That
+   * holds for a DIR member, unless a majority of the DIR is reachable without it; that member is
+   * then isolated or about to stop.
    */
   boolean isExpelledBy(Address by, Collection<Peer> peers, int directories) {
     boolean directory = peers.stream().anyMatch(p -> p.directory() && p.address().equals(by));

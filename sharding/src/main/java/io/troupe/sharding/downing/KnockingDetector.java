@@ -12,9 +12,9 @@ import org.apache.pekko.remote.FailureDetectorWithAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether one member can be reached. Heartbeats alone cannot tell a dead process from one that a
- * busy machine does not let run: whoever waits long enough for the latter finds the former late. So
- * where they stay away, its {@link Door} is asked. Thread-safe.
+ * A failure detector for one member that combines heartbeats with a TCP probe ({@link Door}).
+ * Heartbeats alone cannot distinguish a dead process from a starved one, so a timeout that
+ * tolerates starvation would detect crashes late. Thread-safe.
  */
 public final class KnockingDetector implements FailureDetector, FailureDetectorWithAddress {
   private final Duration knockAfter;
@@ -25,7 +25,7 @@ public final class KnockingDetector implements FailureDetector, FailureDetectorW
   private boolean heard;
   private long heardAt;
 
-  /** Made by Pekko, which finds it by {@code implementation-class} of the failure detector. */
+  /** Called by Pekko, according to the failure detector's {@code implementation-class}. */
   public KnockingDetector(Config config, EventStream events) {
     this(
         config.getDuration("knock-after"),
@@ -35,10 +35,10 @@ public final class KnockingDetector implements FailureDetector, FailureDetectorW
   }
 
   /**
-   * With parts of the caller's choice.
+   * Creates a detector with injected dependencies.
    *
-   * @param knockAfter silence after which it is asked for
-   * @param longest silence after which it counts as unreachable though somebody listens
+   * @param knockAfter silence after which the port is probed
+   * @param longest silence after which the member is unreachable even if its port is open
    */
   KnockingDetector(
       Duration knockAfter, Duration longest, Function<Address, Door> doors, LongSupplier nanos) {

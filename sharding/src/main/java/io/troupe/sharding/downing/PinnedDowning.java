@@ -10,7 +10,10 @@ import org.apache.pekko.cluster.DowningProvider;
 import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
-/** Made by Pekko, which finds it by {@code pekko.cluster.downing-provider-class}. */
+/**
+ * Troupe's eviction provider, which Pekko creates from {@code
+ * pekko.cluster.downing-provider-class}.
+ */
 public final class PinnedDowning extends DowningProvider {
   private final DowningRule.Patience patience;
   private final Duration margin;

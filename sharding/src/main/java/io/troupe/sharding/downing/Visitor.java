@@ -3,7 +3,7 @@ package io.troupe.sharding.downing;
 import io.troupe.actors.id.NodeId;
 
 /**
- * Published on the system's event stream: another host has got through to this one, so that this
- * one is not cut off.
+ * Published on the event stream when a node on another host contacts this one, which proves that
+ * this host is not isolated.
  */
 public record Visitor(NodeId from) {}

@@ -1,6 +1,6 @@
 /**
- * When a member that cannot be reached is taken out of the cluster. The rule is {@code
- * DowningRule}.
+ * Evicts unreachable members from the cluster. {@link io.troupe.sharding.downing.DowningRule}
+ * decides when.
  */
 @NullMarked
 package io.troupe.sharding.downing;

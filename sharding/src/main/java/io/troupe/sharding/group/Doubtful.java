@@ -28,17 +28,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Groups whose member here may have forgotten what it promised and acknowledged, since a repair of
- * the store gave up a part of their logs, or of their replicated state. It must not vote as if
- * nothing had happened: it goes, and the node joins as another member, as soon as the others are
- * known to serve without it. What it has stays until then, as it may be needed.
+ * Tracks the groups whose local member may have lost promises or acknowledged data, because a store
+ * repair dropped part of their logs or state. Such a member must not vote. Once the others serve
+ * without it, it is removed and the node joins as a new member. Its data stays until then, in case
+ * it is needed.
  *
- * <p>It may also have been in groups of which nothing is left, and must never begin those anew
- * under the name that it had. So the losses are remembered, however often the node ends, until it
- * takes part in all groups that the catalogs give to it. Thread-safe.
+ * <p>The node may also have lost groups entirely, and must never bootstrap those under its old
+ * member id. The losses are therefore remembered across restarts, until the node participates in
+ * all groups that the catalog assigns to it. Thread-safe.
  */
 public final class Doubtful implements Extension {
-  /** Who says that this node takes part in all groups of a kind. */
+  /** The kinds of groups, each of which reports separately that all are joined. */
   public enum Kind {
     PARTITIONS,
     DIRECTORY,
@@ -154,14 +154,14 @@ public final class Doubtful implements Extension {
     }
   }
 
-  /** Of this ActorSystem's store; the first call may wait for the disk. */
+  /** The tracker for this ActorSystem's store. The first call may block on the disk. */
   public static Doubtful get(ActorSystem<?> system) {
     return system.registerExtension(ID);
   }
 
   /**
-   * Whether the store may have had groups of which it knows nothing any more: one that was to be
-   * joined anew when the node ended, for example.
+   * Whether the store may have lost groups entirely, such as one that was being rejoined when the
+   * node stopped.
    */
   public boolean isAnythingLost() {
     return !losses.isEmpty() || !lossesOfState.isEmpty();
@@ -178,7 +178,7 @@ public final class Doubtful implements Extension {
     }
   }
 
-  /** The node takes part in all groups of that kind that there are for it. */
+  /** Records that the node participates in all its groups of a kind. */
   public synchronized void complete(Kind kind) {
     if (incomplete.remove(kind)) {
       resolveIfNone();

@@ -17,21 +17,23 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** This node's member of a group. Thread-safe. */
+/** A handle on this node's member of a replication group. Thread-safe. */
 public final class Group {
-  /** What is wrong with a member stays so: it is not to lose the mastership again and again. */
+  /**
+   * Limits hand-overs for a local fault, which persists and would otherwise cause them repeatedly.
+   */
   private static final long AGAIN_NANOS = Duration.ofMinutes(10).toNanos();
 
-  /** By then another member serves, or none can. */
+  /** The time within which a hand-over succeeds, if any other member can serve. */
   private static final long SOON_NANOS = Duration.ofSeconds(5).toNanos();
 
-  /** How much members have of what the group keeps beside its records. */
+  /** Reports how much each member has of the group's data outside the log. */
   @FunctionalInterface
   public interface Share {
     /**
-     * In percent.
+     * The member's progress in percent.
      *
-     * @param member another one each time that the node joins: then it begins with nothing
+     * @param member changes each time the node joins, when it starts without data
      */
     int of(NodeId node, MemberId member);
   }
@@ -43,10 +45,12 @@ public final class Group {
   private volatile GroupStatus status = GroupStatus.NONE;
   private final ActorRef<GroupCommand> member;
 
-  /** Proposals without an outcome: whoever persists for an entity waits for each, for ever. */
+  /**
+   * Proposals without an outcome. Each must be completed, since entity persistence waits without a
+   * timeout.
+   */
   private final Set<GroupCommand.Propose> underWay = ConcurrentHashMap.newKeySet();
 
-  /** How much each node has, in percent, of what the group keeps beside its records. */
   private volatile Share share = (node, member) -> 100;
 
   private volatile LongSupplier bytes = () -> 0;
@@ -59,7 +63,7 @@ public final class Group {
   private volatile boolean roomSoon;
   private volatile boolean alone = true;
 
-  /** Under the lock of this. */
+  /** Guarded by this. */
   private long handedOverAt = System.nanoTime() - AGAIN_NANOS;
 
   Group(GroupId id, NodeId self, ActorRef<GroupCommand> member, ObservedStore store) {
@@ -74,7 +78,7 @@ public final class Group {
   }
 
   /**
-   * Shows every later batch of this member to an observer, before it is committed to the store.
+   * Passes every later batch of this member to an observer, before it is committed to the store.
    * Blocks until all batches that the observer has missed are visible to readers.
    *
    * @param observer runs on the member's thread, and must not block
@@ -83,7 +87,7 @@ public final class Group {
     store.observe(observer);
   }
 
-  /** As it was a moment ago; what counts is whether it is valid by the clock. */
+  /** The most recently published mastership. Callers must check its validity against the clock. */
   public Mastership mastership() {
     return witnesses.contains(self) ? Mastership.NONE : mastership;
   }
@@ -92,7 +96,7 @@ public final class Group {
     mastership = now;
   }
 
-  /** As its master saw it a moment ago; of others without members. */
+  /** The group's recent status on its master; on other members it lists no members. */
   public GroupStatus status() {
     return status;
   }
@@ -102,23 +106,22 @@ public final class Group {
   }
 
   /**
-   * Says who is to keep the group. Its master, whoever that is, sees to it, one member after the
-   * other.
+   * Sets the desired members. Whichever member is master changes the membership, one member at a
+   * time.
    *
-   * @param members who does now, as far as is known
-   * @param wanted who is to
+   * @param members the current members, as far as known
+   * @param wanted the desired members
    */
   public void keep(List<NodeId> members, List<NodeId> wanted) {
     member.tell(new GroupCommand.Keep(members, wanted));
   }
 
   /**
-   * Replicates a batch of changes; done when a majority has it on disk and this node's store shows
-   * it. Fails with a {@link ProposalException}, whose kind says whether it may have been done, and
-   * with an {@link IllegalArgumentException} where the batch holds what the group does not own.
+   * Replicates a batch, and completes once it is durable on a majority and visible in the local
+   * store. Fails with a {@link ProposalException}, whose kind says whether it may have taken
+   * effect, or with an {@link IllegalArgumentException} for keys that the group does not own.
    *
-   * @param epoch under which this member served when that was read on which the batch rests; it is
-   *     refused under any other
+   * @param epoch the epoch of the reads on which the batch is based; it is refused in any other
    */
   public CompletionStage<Long> propose(WriteBatch batch, Epoch epoch) {
     CompletableFuture<Long> done = new CompletableFuture<>();
@@ -131,7 +134,9 @@ public final class Group {
     return done.whenComplete((index, failure) -> underWay.remove(proposal));
   }
 
-  /** The member is gone, and with it what it had not read yet. */
+  /**
+   * Fails all pending proposals, because the member's actor has stopped and its mailbox is lost.
+   */
   void end() {
     ended = true;
     mastership = Mastership.NONE;
@@ -142,12 +147,12 @@ public final class Group {
                 .completeExceptionally(new IllegalStateException("this node has left " + id)));
   }
 
-  /** Whether what needs room would be taken a moment ago: by this node, and by a majority. */
+  /** Whether this node and a majority recently accepted writes that need space. */
   public boolean hasRoom() {
     return room;
   }
 
-  /** Whether a member that has room is about to take over from this one, which has none. */
+  /** Whether this member is full and about to hand over to one that has space. */
   public boolean getsRoom() {
     return roomSoon;
   }
@@ -158,14 +163,16 @@ public final class Group {
   }
 
   /**
-   * Of a master: how much each member has of what the group keeps beside its records. Who has less
-   * than all of it gets no vote, and nobody goes before those who are to stay have everything.
+   * Sets the master's source of backfill progress for data outside the log. An incomplete member
+   * does not become a voter, and no member is removed until all remaining ones are complete.
    */
   public void share(Share percent) {
     share = percent;
   }
 
-  /** Of a master: how much the group keeps beside its records, in bytes; 0: nobody knows. */
+  /**
+   * Sets the master's source for the size in bytes of the data outside the log; 0 means unknown.
+   */
   public void bytes(LongSupplier all) {
     bytes = all;
   }
@@ -174,17 +181,17 @@ public final class Group {
     return bytes.getAsLong();
   }
 
-  /** Counts the files that a group keeps. */
+  /** Counts the files that a group stores. */
   public interface Files {
     /**
-     * What was counted last, at once; asked each second.
+     * Returns the last count without waiting. Called every second.
      *
-     * @param wanted whether anybody needs to know: to count is work
+     * @param wanted whether the count is needed, since counting is expensive
      */
     Optional<Long> counted(boolean wanted);
   }
 
-  /** Of a master: how many files the group keeps. */
+  /** Sets the master's source for the number of files. */
   public void files(Files all) {
     files = all;
   }
@@ -194,8 +201,8 @@ public final class Group {
   }
 
   /**
-   * Whether the master is about to take the node's vote away: what only it has beside this one is
-   * not safe any more.
+   * Whether the master is about to remove the node from the voters, so that its copies no longer
+   * count as redundancy.
    */
   public boolean isLeaving(NodeId node) {
     return leaving.filter(node::equals).isPresent();
@@ -205,7 +212,7 @@ public final class Group {
     leaving = node;
   }
 
-  /** The members that vote, but store nothing beside the records and never serve. */
+  /** The members that vote, but store no data outside the log and never serve. */
   public List<NodeId> witnesses() {
     return witnesses;
   }
@@ -227,9 +234,9 @@ public final class Group {
   }
 
   /**
-   * Of a master that is to go: what is to be closed in order before another one begins.
+   * Sets a hook that lets a master that is being removed close cleanly before it hands over.
    *
-   * @param closes is told who that can be, and says {@link #moveTo} when it is ready
+   * @param closes receives a possible successor, and calls {@link #moveTo} when it is ready
    */
   public void leaves(Consumer<NodeId> closes) {
     leaves = Optional.of(closes);
@@ -239,14 +246,14 @@ public final class Group {
     return leaves;
   }
 
-  /** Hands the mastership over as soon as that member has everything. */
+  /** Hands the mastership to a member once that member has caught up. */
   public void moveTo(NodeId node) {
     member.tell(new GroupCommand.MoveTo(node));
   }
 
   /**
-   * Stops to serve: whatever is proposed from now on is refused until some member, perhaps this
-   * one, serves under a new epoch.
+   * Stops serving. Proposals are refused until some member, possibly this one, serves in a new
+   * epoch.
    */
   public void stepDown() {
     member.tell(new GroupCommand.StepDown());
@@ -257,9 +264,9 @@ public final class Group {
   }
 
   /**
-   * Has another member serve, if one can, since this one does not find what it should have.
+   * Hands over to another member if possible, because this one is missing data.
    *
-   * @return whether one may in a moment; otherwise this member has to do
+   * @return whether another member may take over shortly; otherwise this one must keep serving
    */
   public synchronized boolean handsOver() {
     long now = System.nanoTime();

@@ -36,36 +36,39 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries one {@link GroupMember}: messages, the lease and time go in, messages go out. {@link
- * MasterLease} decides when it is to be master, {@link MemberChanges} who else takes part.
+ * Runs one {@link GroupMember}: delivers messages, the lease and time, and sends its messages.
+ * {@link MasterLease} decides when it becomes master, and {@link MemberChanges} changes the
+ * membership.
  */
 final class GroupActor {
-  /** How long a member that failed waits until it tries again. */
+  /** The delay before a failed member restarts. */
   private static final Duration AGAIN = Duration.ofSeconds(5);
 
-  /** How often a member without a vote says that it is there. */
+  /** How often a learner announces itself. */
   private static final Duration ANNOUNCE = Duration.ofSeconds(1);
 
-  /** What a member needs of its node. */
+  /** The services that a member needs from its node. */
   interface Around {
     void send(MemberId from, MemberId to, GroupMessage message);
 
-    /** This member is there, and has no vote. */
+    /** Announces this member as a learner. */
     void announce(List<NodeId> to, MemberPlan.Waiting self, int percent);
 
     void lease(NodeId node, LeaseCommand command);
 
-    /** Tells the leases of this node, without a detour that may have to wait for a disk. */
+    /**
+     * Sends directly to this node's lease actor, bypassing the entity, which may wait for the disk.
+     */
     void leases(LeaseNodeCommand command);
 
-    /** How far the member is with what it has missed. */
+    /** Reports how far the member has caught up. */
     void progress(MemberProgress progress);
 
     /** The member serves from now on. */
     void serving(Mastership mastership);
   }
 
-  /** A member as long as nothing fails. */
+  /** The member's state, which is discarded after a failure. */
   private record Alive(GroupMember member, MemberId self, MemberChanges changes) {}
 
   private final ActorContext<GroupCommand> context;
@@ -84,7 +87,7 @@ final class GroupActor {
   private @Nullable Alive alive;
   private boolean loading;
 
-  /** What the member before this one had under way on the disk, which may stand still. */
+  /** The previous member instance's writes in flight, which may hang. */
   private CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
 
   private List<NodeId> members;
@@ -118,10 +121,10 @@ final class GroupActor {
   }
 
   /**
-   * A member that makes its group known to the store where it is not yet.
+   * Creates the actor, which creates the group in the store if necessary.
    *
-   * @param blocking for what may wait for the disk
-   * @param joined completed when the member takes part
+   * @param blocking runs tasks that may wait for the disk
+   * @param joined completed once the member participates
    */
   static Behavior<GroupCommand> create(
       GroupSpec spec,
@@ -150,7 +153,7 @@ final class GroupActor {
             failure == null ? new GroupCommand.Loaded(start) : new GroupCommand.Failed(failure));
   }
 
-  /** Blocks. */
+  /** Creates the member's stored state if necessary, and loads it. Blocks. */
   private GroupStart start() {
     switch (spec.beginning()) {
       case EMPTY -> GroupStart.create(store, spec.id(), spec.membership());
@@ -180,7 +183,10 @@ final class GroupActor {
         .build();
   }
 
-  /** Whatever is thrown here would leave a group without its member until the node is restarted. */
+  /**
+   * Catches all runtime exceptions, which would otherwise leave the group without this member until
+   * the node restarts.
+   */
   private Behavior<GroupCommand> receive(GroupCommand command) {
     try {
       return on(command);
@@ -216,7 +222,7 @@ final class GroupActor {
                 : lease.leased(view, reply, now));
       }
       case GroupCommand.Arrived(MemberId from, MemberId to, GroupMessage message) -> {
-        // One that left and came back is another: what the earlier promised binds nobody.
+        // A node that left and rejoined is a new member, without the old one's promises.
         if (a != null && to.equals(a.self())) {
           if (message instanceof GroupMessage.OfLog(LogMessage.Append _)) {
             watch.masterActive();
@@ -275,7 +281,7 @@ final class GroupActor {
     MemberChanges changes = new MemberChanges(self, group::isWitness);
     changes.want(wanted);
     alive = new Alive(member, self, changes);
-    // The lease's participant may take a while to start: here is time for that.
+    // Start the Lease entity early, since that may take a while.
     around.lease(node, new LeaseEntity.Participate());
     timers.startTimerWithFixedDelay(
         new GroupCommand.Tick(), Duration.ofNanos(start.settings().log().retryNanos()));
@@ -311,7 +317,8 @@ final class GroupActor {
     if (lease.mastership().isValid(now) && lease.isIn(committed.view())) {
       a.changes().work(a.member(), group::isReady, group.leaves(), System.nanoTime());
       group.status(a.changes().status(a.member(), group::share));
-      group.leaving(a.changes().leaving()); // in front of that who has gone would count again
+      // after the status, or a removed member would briefly count again
+      group.leaving(a.changes().leaving());
     } else {
       group.status(GroupStatus.NONE);
       announce(a, committed);
@@ -320,7 +327,7 @@ final class GroupActor {
 
   private void announce(Alive a, Membership committed) {
     long now = System.nanoTime();
-    // One that was away may not know yet that it has no vote any more.
+    // A member that was offline may not know that it has lost its vote.
     boolean votes = committed.voters().contains(a.self()) && members.contains(node);
     if (!votes && now - announcedAt >= ANNOUNCE.toNanos()) {
       announcedAt = now;
@@ -334,7 +341,7 @@ final class GroupActor {
     }
   }
 
-  /** The member has ended; it begins again from what is on the disk. */
+  /** Stops the failed member and schedules its restart from disk. */
   private void lost(Throwable why) {
     context.getLog().error("group={} event=member-failed", spec.id(), why);
     end();
@@ -354,8 +361,9 @@ final class GroupActor {
   }
 
   /**
-   * Ends, unless somebody may be about to give it a vote; then all that the group had on this node
-   * is removed. What a member that cannot begin has in its log is not known.
+   * Stops the actor, after which the group's local data is removed, unless the member may be about
+   * to become a voter. The log of a member that cannot start is unknown, so it leaves only if
+   * forced.
    */
   private Behavior<GroupCommand> leave(GroupCommand.Leave leave) {
     leaving = null;
@@ -370,14 +378,14 @@ final class GroupActor {
   }
 
   /**
-   * Removes what a group without a member here has left in the store; on the same condition, since
-   * the member may just not have been started yet.
+   * Removes the data of a group that has no running member here. The same condition applies, since
+   * the member may merely not have started yet.
    */
   static void leave(GroupStore store, GroupsCommand.Leave leave, Executor blocking) {
     var unused =
         CompletableFuture.supplyAsync(
                 () -> {
-                  // What does not count in any case may be damaged, too: it is not looked at.
+                  // A forced removal does not read the log, which may be damaged.
                   boolean may =
                       leave.view() == Integer.MAX_VALUE
                           || GroupStart.newestView(store, leave.group()) < leave.view();
@@ -424,7 +432,7 @@ final class GroupActor {
 
   // ---- the lease
 
-  /** Whatever happened may have made another membership committed. */
+  /** Passes a newly committed membership to the lease logic. Any event may have committed one. */
   private void learn() {
     Alive a = alive;
     if (a != null) {
@@ -484,7 +492,7 @@ final class GroupActor {
     group.mastership(lease.mastership());
   }
 
-  /** One a view: what is said to it late is known to be late. */
+  /** Returns the lease watcher. Each view has its own, so that late replies can be recognized. */
   private ActorRef<LeaseReply> earFor(CellView view) {
     ActorRef<LeaseReply> known = ear;
     if (known != null) {
@@ -503,7 +511,7 @@ final class GroupActor {
     return fresh;
   }
 
-  /** Whoever holds a lease for an ear that is gone gives it up. */
+  /** Stops the watcher, which makes the lease actor release its lease. */
   private void deafen() {
     ActorRef<LeaseReply> known = ear;
     ear = null;

@@ -10,11 +10,11 @@ import io.troupe.lsm.replicated.MemberId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What the actor of one member is told; never leaves the node. */
+/** A node-local message to the actor of one group member. */
 sealed interface GroupCommand {
   record Arrived(MemberId from, MemberId to, GroupMessage message) implements GroupCommand {}
 
-  /** Who keeps the group, as far as is known, and who is to. */
+  /** The known current members and the desired members. */
   record Keep(List<NodeId> members, List<NodeId> wanted) implements GroupCommand {
     public Keep {
       members = List.copyOf(members);
@@ -22,13 +22,14 @@ sealed interface GroupCommand {
     }
   }
 
-  /** A member without a vote is there, and has so much of a snapshot. */
+  /** A learner's announcement, with its snapshot progress. */
   record Heard(MemberPlan.Waiting waiting, int percent) implements GroupCommand {}
 
   /**
-   * Leaves the group, with all that it has on this node.
+   * Leaves the group and deletes its local data.
    *
-   * @param view of a membership without this node; it stays when its log has that or a newer one
+   * @param view the number of a membership without this node; the member stays if its log has that
+   *     or a newer one
    */
   record Leave(int view, CompletableFuture<Boolean> left) implements GroupCommand {}
 
@@ -37,7 +38,7 @@ sealed interface GroupCommand {
 
   record MoveTo(NodeId node) implements GroupCommand {}
 
-  /** Stops to serve, for others or for a later epoch. */
+  /** Stops serving, until any member serves in a later epoch. */
   record StepDown() implements GroupCommand {}
 
   /** Lets another member serve, if one can. */
@@ -45,10 +46,10 @@ sealed interface GroupCommand {
 
   record AskApplied(CompletableFuture<Long> answer) implements GroupCommand {}
 
-  /** Of the member's own, to be run on its thread. */
+  /** A task of the member, to be run on its thread. */
   record Run(Runnable task) implements GroupCommand {}
 
-  /** What was answered to who asked for the lease in that view. */
+  /** A reply to the lease request of the given view. */
   record Leased(long view, LeaseReply reply) implements GroupCommand {}
 
   record Tick() implements GroupCommand {}
@@ -57,6 +58,6 @@ sealed interface GroupCommand {
 
   record Loaded(GroupStart start) implements GroupCommand {}
 
-  /** It could not be loaded, or could not go on. */
+  /** The member failed to load or failed while running. */
   record Failed(Throwable why) implements GroupCommand {}
 }

@@ -3,10 +3,11 @@ package io.troupe.sharding.group;
 import io.troupe.lsm.group.GroupId;
 
 /**
- * How far this node's member of a group is with what it has missed.
+ * How far this node's member of a group has caught up.
  *
- * @param name by which those who use the group know it
- * @param complete whether the group may do without another member: this one has what is committed
- * @param percent of what it lacked, about
+ * @param name the application's name for the group
+ * @param complete whether the member has all committed entries, so that the group can spare another
+ *     member
+ * @param percent approximate progress
  */
 public record GroupProgress(GroupId group, String name, boolean complete, int percent) {}

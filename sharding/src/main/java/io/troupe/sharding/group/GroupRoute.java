@@ -6,14 +6,17 @@ import io.troupe.lsm.pekko.CommitRoute;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Leads what entities persist to the log of a group. */
+/** Routes the writes of persistent entities to a group's log. */
 public final class GroupRoute implements CommitRoute {
   private final Group group;
 
-  /** For what says nothing of an epoch: that in which the route was asked for. */
+  /** The epoch at the route's creation, used for writes that name none. */
   private final Epoch now;
 
-  /** To be made for each write, before anything is read for it. */
+  /**
+   * Creates a route. Each write needs a new one, created before the reads on which the write is
+   * based.
+   */
   public GroupRoute(Group group) {
     this.group = group;
     this.now = group.mastership().epoch();
@@ -29,7 +32,7 @@ public final class GroupRoute implements CommitRoute {
     return group.propose(batch, new Epoch(epoch));
   }
 
-  /** For what this node cannot commit at the moment. */
+  /** Returns a route that fails every commit. */
   public static CommitRoute closed(String why) {
     return new CommitRoute() {
       @Override

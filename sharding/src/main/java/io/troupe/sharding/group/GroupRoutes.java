@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ways to other nodes' groups. Messages of a log, for which changes wait, go by {@link Links}
- * where there are any; all else goes by the cluster's connections, and does not delay these.
+ * Sends messages to the groups on other nodes. Log messages, which every change waits for, use
+ * {@link Links} if available. All others use Artery, so that they do not delay log messages.
  * Thread-safe.
  */
 final class GroupRoutes implements AutoCloseable {
@@ -36,9 +36,9 @@ final class GroupRoutes implements AutoCloseable {
   private final Optional<Links> links;
 
   /**
-   * Opens the ways.
+   * Opens the transport.
    *
-   * @param actor takes what arrives
+   * @param actor receives the incoming messages
    */
   GroupRoutes(ActorSystem<?> system, NodeId self, String name, ActorRef<GroupsCommand> actor) {
     Config config = system.settings().config();
@@ -81,16 +81,16 @@ final class GroupRoutes implements AutoCloseable {
     try {
       actor.tell((GroupsCommand) serializer.fromBinary(bytes));
     } catch (SerializationException e) {
-      LOG.warn("event=message-refused reason=\"{}\"", e.getMessage()); // of a newer node, perhaps
+      LOG.warn("event=message-refused reason=\"{}\"", e.getMessage()); // perhaps from a newer node
     }
   }
 
-  /** Sends, or drops where the node is no member now. */
+  /** Sends a message, or drops it if the node is not a cluster member. */
   void send(NodeId to, GroupsCommand message) {
     routes.send(to, message);
   }
 
-  /** As {@link #send}, by a link if it is of a log. */
+  /** Like {@link #send}, but uses a direct link for log messages. */
   void sendMember(NodeId to, GroupsCommand.Envelope envelope) {
     routes
         .to(to)
@@ -112,12 +112,12 @@ final class GroupRoutes implements AutoCloseable {
             });
   }
 
-  /** What a message is to the links. */
+  /** How a link treats a message. */
   private enum Kind {
-    /** An answer has to come: a link over which none does is given up. */
+    /** A request. A link whose requests get no replies is dropped. */
     QUESTION,
     ANSWER,
-    /** Rare, and silence may be the answer: goes the other way. */
+    /** A rare message that may get no reply, and so uses Artery. */
     ASIDE
   }
 
@@ -150,7 +150,7 @@ final class GroupRoutes implements AutoCloseable {
     }
   }
 
-  /** A node wants a link to this one. */
+  /** Handles another node's request for a link to this one. */
   void asked(GroupsCommand.AskLink by) {
     links.ifPresent(
         all -> {

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A group as one of its members knows it when it begins to take part.
+ * The parameters with which a node starts its member of a group.
  *
- * @param name by which those who use the group know it, for what is left of it on the disk
- * @param cell whose lease makes a member master
- * @param known who votes: of a group that begins all, the same on each of them; for one that joins
- *     whom to ask
- * @param ranges the keys that it owns
- * @param lease how long the master's lease is valid; it is renewed well before
+ * @param name the application's name for the group, which identifies its data on disk
+ * @param cell the cell whose lease makes a member master
+ * @param known for a new group all voters, the same on each; for a joining member the nodes to
+ *     contact
+ * @param ranges the keys that the group owns
+ * @param lease the duration of the master's lease, which is renewed well before it expires
  */
 public record GroupSpec(
     GroupId id,
@@ -28,13 +28,13 @@ public record GroupSpec(
     List<NodeId> known,
     GroupRanges ranges,
     Duration lease) {
-  /** With what a node begins that has nothing of the group yet. */
+  /** How a node starts if it has no state of the group. */
   public enum Beginning {
-    /** The group begins, and owns nothing. */
+    /** Bootstrap the group without data. */
     EMPTY,
-    /** The group begins; what its ranges have is its first state. */
+    /** Bootstrap the group with the data already in its ranges. */
     ADOPTING,
-    /** There is a group, from whose members this one gets everything. */
+    /** Join an existing group and get the state from its members. */
     JOINING
   }
 
@@ -42,7 +42,7 @@ public record GroupSpec(
     known = List.copyOf(known);
   }
 
-  /** A group that begins with these members, and owns nothing yet. */
+  /** Describes a new, empty group with the given members. */
   public GroupSpec(
       GroupId id, CellId cell, List<NodeId> first, GroupRanges ranges, Duration lease) {
     this(id, cell.name(), cell, Beginning.EMPTY, first, ranges, lease);
@@ -52,12 +52,14 @@ public record GroupSpec(
     return new Membership(known.stream().map(GroupSpec::member).collect(Collectors.toSet()));
   }
 
-  /** A node as one of the first members. */
+  /** The id of a node as an initial member. */
   static MemberId member(NodeId node) {
     return new MemberId(node.toString());
   }
 
-  /** A node as a member that joins: another one each time, so that nobody takes it for an old. */
+  /**
+   * The id of a joining node. It is new each time, so that it is not mistaken for a former member.
+   */
   static MemberId joining(NodeId node, long incarnation) {
     return new MemberId(node + "/" + Long.toHexString(incarnation));
   }

@@ -6,11 +6,11 @@ import java.util.List;
 /**
  * A group as its master sees it.
  *
- * @param view number of the membership that is committed
- * @param members who votes, and who is being filled
+ * @param view the number of the committed membership
+ * @param members the voters and learners
  */
 public record GroupStatus(int view, List<MemberStatus> members) {
-  /** Of one that is not master. */
+  /** The status on a member that is not master. */
   public static final GroupStatus NONE = new GroupStatus(0, List.of());
 
   public GroupStatus {

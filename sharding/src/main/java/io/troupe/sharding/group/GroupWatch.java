@@ -12,15 +12,15 @@ import org.slf4j.Logger;
 
 /** Logs the phases of a group's failover with their durations, and the cause of a stall. */
 final class GroupWatch {
-  /** How long something lasts before it is told, and before it is told again. */
+  /** How long a stall lasts before it is logged, and between repeated log lines. */
   private static final long STALL_NANOS = Duration.ofSeconds(3).toNanos();
 
-  /** Something that goes on, and when it was told last, or began. */
+  /** An ongoing condition, with the time when it began or was last logged. */
   private static final class Stall {
     private long since;
     private boolean on;
 
-    /** Whether it is to be told now. */
+    /** Updates the condition, and returns whether to log it now. */
     boolean isTold(boolean now, long nanos) {
       if (!now || !on) {
         on = now;
@@ -73,7 +73,7 @@ final class GroupWatch {
     return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - nanos);
   }
 
-  /** To be called again and again. */
+  /** Logs stalls. Called periodically. */
   void look(GroupMember member, MasterLease lease, Instant now) {
     long nanos = System.nanoTime();
     Mastership mastership = lease.mastership();

@@ -31,17 +31,20 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** The groups that this node is a member of, over its one store. Thread-safe. */
+/** Hosts this node's members of all replication groups, on its single store. Thread-safe. */
 public final class Groups {
-  /** Of the actor that takes what other nodes' members send. */
+  /** The name of the actor that receives messages from other nodes' members. */
   private static final String NAME = "groups";
 
-  /** Members have threads on which nothing waits for a disk: others' masters depend on them. */
+  /**
+   * The members' dispatcher, which never blocks on a disk, because masters on other nodes wait for
+   * it.
+   */
   private static final String DISPATCHER = "troupe.dispatchers.groups";
 
   static final String FRAME = "pekko.remote.artery.advanced.maximum-frame-size";
 
-  /** Names of actors and the like. */
+  /** Allows for actor paths and other envelope data. */
   private static final int AROUND_MESSAGE = 16 << 10;
 
   private final ActorRef<GroupsCommand> actor;
@@ -62,7 +65,7 @@ public final class Groups {
     return start(system, self, entities, GroupStore.of(store));
   }
 
-  /** As above, over anything that does what groups need of a store. */
+  /** Starts the host on any {@link GroupStore}. */
   public static Groups start(
       ActorSystem<?> system, NodeId self, Entities entities, GroupStore store) {
     requireRoomForMessages(system);
@@ -111,17 +114,17 @@ public final class Groups {
   }
 
   /**
-   * How far each of this node's members is, of all groups that it takes part in. As long as one is
-   * not complete its group may need each of the others: none of their nodes should be stopped.
+   * The catch-up status of all local members. While one is incomplete, its group may need all other
+   * members, so none of their nodes should be stopped.
    */
   public List<GroupProgress> progress() {
     return List.copyOf(progress.values());
   }
 
   /**
-   * Takes part in a group from now on; done when this node's member does.
+   * Joins a group, and completes once the local member participates.
    *
-   * @param onServing run each time that the member begins to serve; must not block
+   * @param onServing runs each time the member starts to serve; must not block
    */
   public CompletionStage<Group> join(GroupSpec spec, Runnable onServing) {
     CompletableFuture<Group> done = new CompletableFuture<>();
@@ -130,12 +133,12 @@ public final class Groups {
   }
 
   /**
-   * Leaves a group for good: all that it has in this node's store goes.
+   * Leaves a group permanently and deletes its local data.
    *
    * @param ranges the keys that the group owns
-   * @param view of a committed membership without this node
-   * @return false where this node's member has to stay for now, since its log knows of that
-   *     membership or a newer one: somebody may be about to give it a vote
+   * @param view the number of a committed membership without this node
+   * @return false if the member must stay for now, because its log has that or a newer membership
+   *     and it may be about to become a voter
    */
   public CompletionStage<Boolean> leave(GroupId group, GroupRanges ranges, int view) {
     CompletableFuture<Boolean> left = new CompletableFuture<>();
@@ -155,7 +158,7 @@ public final class Groups {
     private final Map<GroupId, GroupProgress> progress;
     private final Map<GroupId, ActorRef<GroupCommand>> members = new HashMap<>();
 
-    /** What is to be removed when the member has ended: before, nobody may join anew. */
+    /** Removals that wait for their member to stop. The group cannot be rejoined before then. */
     private final Map<GroupId, GroupsCommand.Leave> leaving = new HashMap<>();
 
     Node(
@@ -286,7 +289,7 @@ public final class Groups {
       }
     }
 
-    /** Called by the members' actors: routes are for each of them. */
+    /** Creates the context for a member's actor. All members share the thread-safe transport. */
     private GroupActor.Around around(GroupSpec spec, Runnable onServing) {
       ActorRef<GroupsCommand> me = context.getSelf();
       return new GroupActor.Around() {

@@ -10,39 +10,40 @@ import io.troupe.sharding.link.Invitation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What the actor of a node's groups is told. */
+/** A message to the actor that hosts a node's groups. */
 sealed interface GroupsCommand {
   /** A message between two members. */
   record Envelope(GroupId group, MemberId from, MemberId to, GroupMessage message)
       implements GroupsCommand, KryoSerializable {}
 
   /**
-   * A member is there that has no vote.
+   * A learner's announcement.
    *
-   * @param view of the newest membership in its log
-   * @param percent of a snapshot that it has
+   * @param view the number of the newest membership in its log
+   * @param percent the progress of its snapshot
    */
   record Waits(GroupId group, MemberId member, int view, int percent)
       implements GroupsCommand, KryoSerializable {}
 
-  /** Asks a member whether it serves the group; answered only if it does. */
+  /** A master look-up. Only the serving member replies. */
   record WhoServes(GroupId group, NodeId from) implements GroupsCommand, KryoSerializable {}
 
-  /** A member serves the group under that epoch of the log. */
+  /** Announces that a node serves the group in the given log epoch. */
   record Serves(GroupId group, NodeId node, long epoch)
       implements GroupsCommand, KryoSerializable {}
 
   /**
-   * Asks for an invitation to a link.
+   * Requests an invitation to a direct link.
    *
-   * @param anew the receiver is to give its own link to that node up: nothing comes from it
+   * @param anew whether the receiver should also drop its own link to the sender, because nothing
+   *     arrives on it
    */
   record AskLink(NodeId from, boolean anew) implements GroupsCommand, KryoSerializable {}
 
   record Invites(NodeId by, String host, Invitation to)
       implements GroupsCommand, KryoSerializable {}
 
-  /** Asks those members. Never leaves the node. */
+  /** Asks the given members which of them serves. Never leaves the node. */
   record Ask(GroupId group, List<NodeId> members) implements GroupsCommand {
     public Ask {
       members = List.copyOf(members);
@@ -56,9 +57,7 @@ sealed interface GroupsCommand {
   record Join(GroupSpec spec, Runnable onServing, CompletableFuture<Group> joined)
       implements GroupsCommand {}
 
-  /**
-   * Ends this node's member, if it may go, with all that the group has here. Never leaves the node.
-   */
+  /** Stops this node's member and deletes its data, if it may leave. Never leaves the node. */
   record Leave(GroupId group, GroupRanges ranges, int view, CompletableFuture<Boolean> left)
       implements GroupsCommand {}
 

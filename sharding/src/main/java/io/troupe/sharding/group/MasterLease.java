@@ -14,92 +14,99 @@ import java.util.Optional;
 import java.util.function.LongUnaryOperator;
 
 /**
- * When a member asks for the lease of its group's cell, in which view of it, and when its log is to
- * lead. Pure: what happened goes in with the time, effects come out in their order.
+ * Decides when a member requests the lease of its group's cell, in which view, and when its log
+ * becomes master. Pure: timestamped events go in, ordered effects come out.
  *
- * <p>The view of the cell is the newest membership that this member knows to be committed. Whoever
- * learns of one lets go of the lease, has the participants of its members close the views before,
- * and asks for the lease again when a majority of them has and the latest time that they told has
- * passed. {@link io.troupe.sharding.group} says why that is safe.
+ * <p>The cell's view is the newest membership that this member knows to be committed. On learning
+ * of one, a member releases the lease and asks the new members to close all earlier views. It
+ * requests the lease again once a majority has done so and the latest returned expiry has passed.
+ * {@link io.troupe.sharding.group} explains why that is safe.
  *
- * <p>Who knows a membership to be committed may die before it has told anybody, and have closed the
- * view that the others are in. Then nobody can get the lease, and a member lets its log lead
- * without one: that answers nobody, but finds out what is committed.
+ * <p>A member may close the old view and fail before any other learns that the new membership is
+ * committed. No member can then get the lease, so one leads the log without it: it serves no
+ * clients, but determines what is committed.
  */
 final class MasterLease {
-  /** Who gave the lease up lets others come first. */
+  /** A member that released the lease waits this long, so that others can acquire it. */
   static final Duration STEP_BACK = Duration.ofSeconds(1);
 
-  /** Who was not master lets the one that was come first. */
+  /**
+   * After a membership change, followers wait this long, so that the previous master goes first.
+   */
   private static final Duration YIELD = Duration.ofSeconds(1);
 
   private static final Duration AGAIN = Duration.ofMillis(500);
 
-  /** Until a log leads without a lease, and as long again at random: others may do it. */
+  /**
+   * The delay before leading without a lease. Up to the same is added as jitter, since other
+   * members may do it too.
+   */
   private static final Duration LOST = Duration.ofSeconds(1);
 
-  /** How long it tries. */
+  /** The time limit for leading without a lease. */
   private static final Duration FINDING = Duration.ofSeconds(3);
 
   /**
-   * How often who waits for the lease says that it still does: what it said may have got lost, or
-   * the participant may have been started anew.
+   * How often a member that waits for the lease repeats its request, which may have been lost, or
+   * forgotten in a restart of the lease actor.
    */
   private static final Duration STILL = Duration.ofSeconds(5);
 
-  /** A time so far ahead is asked for again: it may be of a clock that was wrong. */
+  /** An expiry further ahead is requested again, since it may come from a wrong clock. */
   private static final Duration LATE = Duration.ofSeconds(30);
 
-  /** Time that goes back by more was set by somebody. */
+  /** A larger backward step means that the clock was set. */
   private static final Duration SET_BACK = Duration.ofSeconds(1);
 
-  /** What is to be done, in this order. */
+  /** An action to perform, in order. */
   sealed interface Effect {
-    /** Wins the lease of a view and keeps it, instead of that of any other. */
+    /** Acquire and renew the lease in this view instead of any other. */
     record Hold(CellView view) implements Effect {}
 
-    /** The member gets on, and wants the lease that it holds or waits for. */
+    /** Confirm that the member is alive and wants the lease that it holds or waits for. */
     record Confirm() implements Effect {}
 
-    /** Gives up the lease of that epoch; the named node may come first. */
+    /** Release the lease of the epoch; the successor may try first. */
     record Release(Epoch epoch, Optional<NodeId> successor) implements Effect {}
 
-    /** Neither has the lease nor wants it. */
+    /** Release any lease and cancel the request. */
     record Withdraw() implements Effect {}
 
-    /** A node's participant is to close all views up to one. */
+    /** Ask a node to close all views up to the given one. */
     record Close(NodeId node, long view) implements Effect {}
 
-    /** The log is to become master. */
+    /** Make the log become master. */
     record Lead() implements Effect {}
 
-    /** The log is to find out what is committed, if nobody leads. */
+    /** Make the log determine what is committed, unless there is a master. */
     record Find() implements Effect {}
 
-    /** The log is to stop. */
+    /** Make the log step down. */
     record Follow() implements Effect {}
   }
 
   /**
-   * What the member says of itself.
+   * The member's current state.
    *
-   * @param votes by the newest membership in its log, committed or not: one that does not has
-   *     nothing to find out, and would only disturb
-   * @param hears somebody who leads, or feeds it
-   * @param stuck its disk does not answer: somebody else is to be master
-   * @param successor of a master: who could go on best without it
+   * @param votes whether it is a voter in its newest membership, committed or not; a non-voter's
+   *     search would only disrupt the group
+   * @param hears whether it recently received entries or a snapshot
+   * @param stuck whether its disk hangs, so that another member should be master
+   * @param successor the member best suited to take over, if this one is master
    */
   record Condition(boolean votes, boolean hears, boolean stuck, Optional<NodeId> successor) {}
 
   private final NodeId self;
 
-  /** At random from 0 to below what it is given. */
+  /** Returns a random number in [0, bound). */
   private final LongUnaryOperator random;
 
   private CellView view = CellView.ALONE;
   private boolean begun;
 
-  /** Who has closed the views before this one, and when all leases of theirs have ended. */
+  /**
+   * The members that have closed the earlier views, with the times by which their leases expire.
+   */
   private final Map<NodeId, Instant> closed = new HashMap<>();
 
   private Instant closeAt = Instant.MAX;
@@ -113,15 +120,14 @@ final class MasterLease {
   private Instant leasedUntil = Instant.MIN;
 
   /**
-   * The last lease that was given up or lost. A renewal of it may have been on its way then: nobody
-   * would ever say that it has ended, and two logs would depose each other again and again. Epochs
-   * may go back, where clocks were ahead and those who remember have gone.
+   * The last lease that was released or lost. A late renewal of it must be ignored: its end would
+   * never be reported, and two masters would keep deposing each other. Compared for equality, since
+   * epochs can decrease if clocks were ahead and the nodes that remember are gone.
    */
   private Epoch pastEpoch = Epoch.NONE;
 
   private long logEpoch;
 
-  /** A member that knows nothing yet. */
   MasterLease(NodeId self, LongUnaryOperator random) {
     this.self = self;
     this.random = random;
@@ -132,7 +138,10 @@ final class MasterLease {
     return logEpoch == 0 ? Mastership.NONE : new Mastership(new Epoch(logEpoch), leasedUntil);
   }
 
-  /** The membership in which the lease is held, or asked for; empty while one begins. */
+  /**
+   * Whether the lease is held or requested in that membership's view; false while earlier views are
+   * being closed.
+   */
   boolean isIn(int membership) {
     return begun && view.version() == membership;
   }
@@ -142,7 +151,7 @@ final class MasterLease {
     return membership <= view.version();
   }
 
-  /** The member has ended: it knows nothing any more. */
+  /** Releases the lease and resets the state, because the member has stopped. */
   List<Effect> end() {
     List<Effect> effects = new ArrayList<>();
     if (isHeld()) {
@@ -165,9 +174,9 @@ final class MasterLease {
   }
 
   /**
-   * That membership is committed.
+   * Handles a committed membership.
    *
-   * @param number of the membership; older ones than are known are passed over
+   * @param number the membership's number; ignored unless newer than the known one
    */
   List<Effect> learned(int number, List<NodeId> members, Instant now) {
     List<Effect> effects = new ArrayList<>();
@@ -191,7 +200,7 @@ final class MasterLease {
     closeAt = Instant.MAX;
     if (members.contains(self)) {
       if (number == 1) {
-        begin(effects, now); // there was none before
+        begin(effects, now); // there is no earlier view to close
       } else if (first) {
         close(effects, now);
       } else {
@@ -213,7 +222,7 @@ final class MasterLease {
     effects.add(new Effect.Hold(view));
   }
 
-  /** Time went on; to be called several times a second. */
+  /** Advances time. Must be called several times a second. */
   List<Effect> tick(Condition condition, Instant now) {
     member = condition;
     List<Effect> effects = new ArrayList<>();
@@ -228,15 +237,15 @@ final class MasterLease {
       hold(effects, now);
     }
     if (begun && !finding && !now.isBefore(confirmAt) && (isHeld() || !member.stuck())) {
-      // Whoever holds it and is stuck hands it over, if there is somebody to take it.
+      // A holder with a stalled disk still confirms; it hands over once a successor is available.
       confirmAt = now.plus(STILL);
       effects.add(new Effect.Confirm());
     }
     boolean votes = member.votes();
     if (member.hears() && !finding) {
-      findAt = Instant.MAX; // what there is to find out comes by itself
+      findAt = Instant.MAX; // the master will send what is committed
     } else if (votes && !view.members().contains(self)) {
-      findLater(now); // what it knows to be committed is old, perhaps that of all who are there
+      findLater(now); // its committed membership is stale, perhaps on all reachable members
     }
     if (!now.isBefore(findAt)) {
       if (finding) {
@@ -253,8 +262,8 @@ final class MasterLease {
   }
 
   /**
-   * The clock was right before, or is now: what was to be done at some time is done at once, what
-   * others said of times is asked for again, and a lease that would end late is none.
+   * Handles a backward clock step: scheduled actions become due, reported expiries are requested
+   * again, and the lease is released because it would seem valid for too long.
    */
   private void setBack(List<Effect> effects, Instant now) {
     if (isHeld()) {
@@ -284,7 +293,7 @@ final class MasterLease {
         closeAt = free.plusMillis(1);
         return;
       }
-      closed.clear(); // perhaps of a clock that was wrong then
+      closed.clear(); // the expiry may come from a wrong clock
     }
     closeAt = now.plus(majority ? STILL : AGAIN);
     for (NodeId member : view.members()) {
@@ -294,7 +303,7 @@ final class MasterLease {
     }
   }
 
-  /** A participant has closed the views up to that one. */
+  /** Records that a participant has closed the earlier views. */
   List<Effect> closed(LeaseReply.Closed answer, Instant now) {
     boolean counts =
         !begun
@@ -313,9 +322,9 @@ final class MasterLease {
   }
 
   /**
-   * What the lease's participant of this node said.
+   * Handles a reply from the local lease participant.
    *
-   * @param asked the view for which it was asked: answers may be late
+   * @param asked the view of the request, since replies may be late
    */
   List<Effect> leased(long asked, LeaseReply reply, Instant now) {
     List<Effect> effects = new ArrayList<>();
@@ -332,13 +341,13 @@ final class MasterLease {
         findAt = Instant.MAX;
         finding = false;
         if (won) {
-          // Others may have served since its log led last: it has to find out what there is.
+          // Other masters may have served since this log last led, so it must recover again.
           effects.add(new Effect.Follow());
           effects.add(new Effect.Lead());
         }
       }
       case LeaseReply.Lost lost when lost.epoch().equals(Epoch.NONE) -> {
-        // The participant remembers nothing.
+        // The lease actor does not know this request.
         if (isHeld()) {
           stop(effects);
         }
@@ -369,7 +378,7 @@ final class MasterLease {
     }
   }
 
-  /** Stops first, then gives the lease up, and tries for it again after a while. */
+  /** Stops serving, then releases the lease, and requests it again after a delay. */
   List<Effect> stepBack(Optional<NodeId> successor, Instant now) {
     List<Effect> effects = new ArrayList<>();
     if (isHeld()) {
@@ -395,7 +404,7 @@ final class MasterLease {
     effects.add(new Effect.Follow());
   }
 
-  /** The log is master under that epoch, and knows all that is committed. */
+  /** Records that the log has become master in the epoch and has all committed entries. */
   List<Effect> logLeads(long epoch, Instant now) {
     logEpoch = epoch;
     List<Effect> effects = new ArrayList<>();
@@ -405,7 +414,7 @@ final class MasterLease {
     return effects;
   }
 
-  /** Perhaps the view is none that was closed after all: the lease is asked for again. */
+  /** Ends the search and requests the lease again, since the view may not be closed after all. */
   private void endFinding(List<Effect> effects, Instant now) {
     finding = false;
     findAt = Instant.MAX;
@@ -415,7 +424,7 @@ final class MasterLease {
     }
   }
 
-  /** The log is not master any more. */
+  /** Records that the log has stepped down. */
   void logFollows() {
     logEpoch = 0;
   }

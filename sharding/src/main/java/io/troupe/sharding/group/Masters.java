@@ -12,24 +12,24 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which member serves each group, as far as this process has heard. A hint and nothing more: who is
- * asked by mistake refuses. While a group is used its members are asked again and again, so that a
- * master that is gone is not believed in for long. Thread-safe; asking costs a look-up.
+ * Caches the master of each group. Entries are only hints, since a member that is not master
+ * refuses requests. The members of a group in use are polled, so a failed master soon expires.
+ * Thread-safe; a query costs one map look-up.
  */
 public final class Masters {
-  /** How often the members are asked while somebody uses the group. */
+  /** The polling interval while a group is in use. */
   private static final long ASK_NANOS = Duration.ofMillis(300).toNanos();
 
-  /** While nothing is known. */
+  /** The polling interval while the master is unknown. */
   private static final long ASK_SOON_NANOS = Duration.ofMillis(20).toNanos();
 
-  /** For how long what was heard counts. */
+  /** How long an announcement is valid. */
   private static final long COUNTS_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** For how long its epoch is compared with others. */
+  /** How long an announcement overrides those of older epochs. */
   private static final long OUTDATES_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** Groups that are known at a time; beyond, those not heard of for long are forgotten. */
+  /** Above this size, groups that were not used recently are evicted. */
   private static final int MAX_KNOWN = 100_000;
 
   private final LongSupplier nanoClock;
@@ -39,23 +39,23 @@ public final class Masters {
   private record Known(@Nullable NodeId node, long epoch, long heardAt, long askedAt) {}
 
   /**
-   * Knows nothing yet.
+   * Creates an empty cache.
    *
-   * @param nanoClock never goes back
+   * @param nanoClock a monotonic clock
    */
   public Masters(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
   }
 
-  /** Who asks the members of a group, without waiting. */
+  /** Sets the non-blocking function that polls a group's members. */
   void begin(BiConsumer<GroupId, List<NodeId>> asksMembers) {
     asker = asksMembers;
   }
 
   /**
-   * Who serves the group.
+   * Returns the group's master if it is known.
    *
-   * @param members who may
+   * @param members the nodes to poll
    */
   public Optional<NodeId> of(GroupId group, List<NodeId> members) {
     long now = nanoClock.getAsLong();
@@ -83,9 +83,8 @@ public final class Masters {
   }
 
   /**
-   * A node says that it serves the group. Who served an older epoch does so no more; unless nothing
-   * has been heard of the newer one for long: then the group may have been restored from a copy,
-   * and count on from there.
+   * Records that a node serves the group. An older epoch is ignored, unless the newer one has long
+   * been silent: the group may then have been restored from a backup.
    */
   void heard(GroupId group, NodeId node, long epoch) {
     long now = nanoClock.getAsLong();

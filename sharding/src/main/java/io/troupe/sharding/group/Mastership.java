@@ -4,15 +4,15 @@ import io.troupe.actors.id.Epoch;
 import java.time.Instant;
 
 /**
- * Whether a member may act for its group.
+ * A member's right to act as master of its group.
  *
- * @param epoch under which the group's log serves here; NONE: it does not
- * @param until when it has to stop, by this node's clock; moved on as long as the lease is renewed
+ * @param epoch the log epoch in which it serves; NONE if it does not
+ * @param until the local time at which it must stop, extended by each lease renewal
  */
 public record Mastership(Epoch epoch, Instant until) {
   public static final Mastership NONE = new Mastership(Epoch.NONE, Instant.MIN);
 
-  /** True while nobody else can act for the group. */
+  /** Whether this member is currently the only one that can act for the group. */
   public boolean isValid(Instant now) {
     return !epoch.equals(Epoch.NONE) && now.isBefore(until);
   }

@@ -20,16 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the {@link MemberPlan} while this node's member is master. In front of each change it
- * proposes nothing, to see who answers now: a member that was there a moment ago may be gone.
+ * Executes the {@link MemberPlan} while this node's member is master. Before each change it commits
+ * an empty proposal to see which members still respond.
  */
 final class MemberChanges {
   private static final Logger LOG = LoggerFactory.getLogger(MemberChanges.class);
 
-  /** Those who wait for a vote say so each second. */
+  /** Learners announce themselves every second. */
   private static final long FORGET_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** How long what is beside the log may take to be closed, before that is asked for again. */
+  /** The time allowed for closing the data outside the log before the request is repeated. */
   private static final long CLOSE_NANOS = Duration.ofSeconds(15).toNanos();
 
   /** How long a master waits for its successor. */
@@ -44,21 +44,24 @@ final class MemberChanges {
   private Set<MemberId> learners = Set.of();
   private boolean waiting;
 
-  /** Who is to be master, if somebody wants another. */
+  /** The requested next master, if any. */
   private Optional<NodeId> successor = Optional.empty();
 
   private Optional<Long> handingOverSince = Optional.empty();
 
-  /** Since when something is being closed, so that this master can go. */
+  /** When this master started closing in order to hand over. */
   private Optional<Long> closingSince = Optional.empty();
 
-  /** Who goes next: told to all first, and then looked at again whether the others are ready. */
+  /**
+   * The next member to remove. It is published first, and then the others' readiness is checked
+   * again.
+   */
   private Optional<NodeId> leaving = Optional.empty();
 
-  /** Raised with each epoch: what comes late is of one before. */
+  /** Incremented in each epoch, to recognize late callbacks. */
   private int round;
 
-  /** Who has this entry answers; 0: nobody was asked. */
+  /** The index of the empty proposal, which responsive members have; 0 if there is none. */
   private long probe;
 
   MemberChanges(MemberId self, Predicate<MemberId> isWitness) {
@@ -66,22 +69,21 @@ final class MemberChanges {
     this.isWitness = isWitness;
   }
 
-  /** Who is to vote; nobody: those who do. */
+  /** Sets the desired voters. An empty list keeps the current ones. */
   void want(List<NodeId> nodes) {
     wanted = nodes;
   }
 
-  /** That member is to be master, if it answers. */
+  /** Requests a hand-over to a member, if it responds. */
   void moveTo(NodeId node) {
     successor = Optional.of(node);
   }
 
-  /** A member without a vote is there. */
   void heard(MemberPlan.Waiting waiting, int percent, long nowNanos) {
     heard.put(GroupSpec.node(waiting.member()), new Heard(waiting, percent, nowNanos));
   }
 
-  /** Another epoch begins: its log feeds nobody yet but those who vote. */
+  /** Resets the state for a new epoch, whose log has no learners yet. */
   void begin() {
     round++;
     learners = Set.of();
@@ -98,10 +100,10 @@ final class MemberChanges {
   }
 
   /**
-   * Does the next thing, if there is any; while the member serves, again and again.
+   * Performs the next step, if any. Called periodically while the member serves.
    *
-   * @param ready whether a member has what the group keeps beside its records
-   * @param leaves closes that in order before another member is master
+   * @param ready whether a member has all of the group's data outside the log
+   * @param leaves closes that data cleanly before another member becomes master
    */
   void work(
       GroupMember member,
@@ -115,7 +117,7 @@ final class MemberChanges {
             h -> nowNanos - h.at() > FORGET_NANOS || now.voters().contains(h.waiting().member()));
     if (handingOverSince.isPresent()) {
       if (nowNanos - handingOverSince.get() > HAND_OVER_NANOS) {
-        // Whoever was to be master has gone: until then nothing could be changed.
+        // The successor is unresponsive. Cancel the transfer, which blocks all proposals.
         member.transfer(self);
         handingOverSince = Optional.empty();
         successor = Optional.empty();
@@ -125,7 +127,7 @@ final class MemberChanges {
     boolean whole = ready.test(self);
     if (!whole && successor.isEmpty()) {
       leaving = waiting ? leaving : Optional.empty();
-      return; // others may have to go on without this one
+      return; // this master is incomplete, so the others may have to continue without it
     }
     boolean nothing = isDone(now) && learners.isEmpty() && heard.isEmpty() && successor.isEmpty();
     if (waiting || nothing || !now.equals(member.membership())) {
@@ -232,9 +234,9 @@ final class MemberChanges {
   }
 
   /**
-   * How far everybody is.
+   * Returns the progress of all members.
    *
-   * @param share how much a member has, in percent, of what the group keeps beside its records
+   * @param share the percentage that a member has of the group's data outside the log
    */
   GroupStatus status(GroupMember member, ToIntFunction<MemberId> share) {
     Membership now = member.committedMembership();

@@ -11,19 +11,20 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * What a master does next so that those vote who are wanted. Pure, and without a memory: whoever is
- * master goes on where the one before was.
+ * A master's next step towards the desired membership. Pure and stateless, so a new master
+ * continues where the previous one stopped.
  *
- * <p>New members get the log first, and a vote when they have it; only when all that are wanted
- * vote others go, the lost ones first. Nothing is done that would leave no majority which answers.
+ * <p>New members start as learners, and become voters once they have caught up. Old voters are
+ * removed only when all desired members vote, unresponsive ones first. No step leaves the group
+ * without a responsive majority.
  *
- * <p>A node leaves a group when there is a newer membership than its log has, without it: before, a
- * vote may be on its way to it. So who waits for one and is not wanted any more is answered by the
- * same voters again.
+ * <p>A node leaves only when a membership without it is newer than its log, since until then it may
+ * be about to become a voter. An unwanted learner is therefore dismissed by committing the same
+ * voters under a new number.
  *
- * @param learners who is to get the log
- * @param change who is to vote from now on
- * @param successor who is to be master, so that this one can go
+ * @param learners the non-voters to replicate to
+ * @param change the membership to propose
+ * @param successor the member to hand over to, so that this master can be removed
  */
 record MemberPlan(
     List<MemberId> learners, Optional<Membership> change, Optional<MemberId> successor) {
@@ -31,20 +32,20 @@ record MemberPlan(
       new MemberPlan(List.of(), Optional.empty(), Optional.empty());
 
   /**
-   * A member without a vote.
+   * A non-voting member.
    *
-   * @param view of the newest membership in its log
+   * @param view the number of the newest membership in its log
    */
   record Waiting(MemberId member, int view) {}
 
   /**
-   * The next step.
+   * Plans the next step.
    *
-   * @param now who votes, committed
+   * @param now the committed membership
    * @param self the master
-   * @param wanted the nodes that are to keep the group
-   * @param waiting who is there
-   * @param current who answers and has the log but for what is on its way
+   * @param wanted the desired members
+   * @param waiting the learners that have announced themselves
+   * @param current whether a member responds and is caught up
    */
   static MemberPlan next(
       Membership now,
@@ -56,10 +57,10 @@ record MemberPlan(
   }
 
   /**
-   * The same.
+   * Plans the next step for a group that may have witnesses or data outside the log.
    *
-   * @param keepsMore than the log, which who goes takes along: there may be something of that which
-   *     nobody else has, until all who are to stay have everything
+   * @param keepsMore whether members store data outside the log; a departing member may have the
+   *     only copy until all remaining ones are complete
    * @param isWitness whether a member cannot succeed the master
    */
   static MemberPlan next(
@@ -79,7 +80,8 @@ record MemberPlan(
       if (voter.isPresent()) {
         boolean another = waiting.stream().anyMatch(w -> GroupSpec.node(w.member()).equals(node));
         if (another && !counts.test(voter.get()) && now.without(voter.get()).majority(counts)) {
-          // Its node has nothing of what that one had: first that goes, then the other comes.
+          // The node has lost this voter's state. Remove the voter before adding the node's new
+          // member.
           return new MemberPlan(learners, Optional.of(now.without(voter.get())), Optional.empty());
         }
         continue;

@@ -5,41 +5,41 @@ import io.troupe.actors.id.NodeId;
 import java.util.List;
 import java.util.Optional;
 
-/** What a node has to do next with a group, by what the catalog says of it. */
+/** The action that brings a node's participation in a group in line with the catalog. */
 enum MembershipStep {
   NONE,
-  /** What this node keeps alone gets a log, so that others can follow it. */
+  /** Add a log to this node's unreplicated partition, so that other members can join. */
   BEGIN_LOG,
-  /** The group begins, with this node among its first members. */
+  /** Bootstrap the group as one of its initial members. */
   BEGIN,
-  /** There is a group, which this node is to keep, too. */
+  /** Join the existing group. */
   JOIN,
-  /** What this node has goes, and it joins as another member: the others serve without it. */
+  /** Delete the local state and join as a new member, since the others serve without this one. */
   JOIN_ANEW,
-  /** The member is told who keeps the group. */
+  /** Pass the current and desired members to the running member. */
   TELL,
   LEAVE;
 
-  /** What this node has of a partition's group. */
+  /** The state of this node's member of a group. */
   enum Stage {
-    /** Nothing. */
+    /** There is no local member. */
     NONE,
-    /** A member that does not take part: this node has just been started. */
+    /** The member exists on disk but is not running, because the node has just started. */
     LEFT,
-    /** A member that may have forgotten what it promised. */
+    /** The member may have lost its promises. */
     DOUBTFUL,
-    /** It is about to take part, or to go. */
+    /** The member is joining or leaving. */
     UNDER_WAY,
     JOINED
   }
 
   /**
-   * The next step.
+   * Decides the next action.
    *
-   * @param record empty where there is no such partition any more
-   * @param gone whether this node's records say, too, that it was removed
-   * @param forgotten whether this node may have kept it from its begin, and lost that
-   * @param served whether another node serves it
+   * @param record empty if the catalog no longer has the partition
+   * @param gone whether the local records confirm that it was removed
+   * @param forgotten whether this node may have been an initial member and lost that state
+   * @param served whether another node serves the partition
    */
   static MembershipStep next(
       Optional<PartitionRecord> record,
@@ -64,7 +64,7 @@ enum MembershipStep {
       case LEFT -> JOIN;
       case DOUBTFUL -> {
         if (members.equals(List.of(self))) {
-          yield JOIN; // with what is left, since nobody else has any
+          yield JOIN; // with the remaining data, since there is no other replica
         }
         yield served ? JOIN_ANEW : NONE;
       }
@@ -72,7 +72,7 @@ enum MembershipStep {
         if (partition.isReplicated()) {
           yield partition.view() == 1 && members.contains(self) && !forgotten ? BEGIN : JOIN;
         }
-        // Others wait until the one that keeps it has a log for them.
+        // Other nodes wait until the only member has added a log.
         yield members.contains(self) && !partition.isSettled() ? BEGIN_LOG : NONE;
       }
       case UNDER_WAY -> NONE;

@@ -29,54 +29,56 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Takes part in the groups of one kind that the catalog gives to this node, leaves those that it
- * gives to others, and tells the DIR of those that this node is master of.
+ * Joins the groups of one kind that the catalog assigns to this node, leaves the others, and
+ * reports this node's masterships to the DIR.
  */
 public final class Memberships {
-  /** What the groups of a kind are about. Called by the actor; may wait for the disk. */
+  /**
+   * Adapts one kind of group, such as partitions or replica sets. Called by the actor; may block on
+   * the disk.
+   */
   public interface Content {
     Doubtful.Kind kind();
 
-    /** Those that this node has something of when it starts. */
+    /** The groups of which this node has state at startup. */
     Collection<PartitionId> known();
 
-    /** All that there are. */
+    /** All groups of this kind in the catalog. */
     List<Listed> listed(DirectoryView view);
 
     /** The keys that a group owns. */
     GroupRanges ranges(PartitionId id);
 
-    /** Of a group that is in the catalog no more: whether its records say, too, that it goes. */
+    /** Whether the local records confirm the removal of a group that the catalog no longer has. */
     boolean isRemoved(PartitionId id);
 
     /**
-     * Nobody here changes anything past the log any more, which begins now.
+     * Stops local writes that bypass the log, which is about to be created.
      *
-     * @return done when nothing of that is under way
+     * @return completes when none is in flight
      */
     CompletionStage<?> close(PartitionId id);
 
     void joined(PartitionId id, Group group);
 
-    /** This node may serve, or may not any more; said again a little later. */
+    /** Reports that this node may have started or stopped serving. Repeated shortly afterwards. */
     void changed(PartitionId id);
 
     /**
-     * Another member is to serve instead of this one: it is asked to when all is ready for that, or
-     * not at all where it cannot.
+     * Prepares a hand-over, and runs the callback when ready, or never if the target cannot serve.
      */
     default void handsOver(PartitionId id, NodeId to, Runnable handOver) {
       handOver.run();
     }
 
-    /** This node has nothing of it any more. */
+    /** Reports that the group's local data has been deleted. */
     void left(PartitionId id);
   }
 
   /**
    * A group as the catalog has it.
    *
-   * @param isNew nothing was acknowledged to anybody yet
+   * @param isNew whether the group has not acknowledged anything yet
    * @param witnesses see {@link Group#witnesses()}
    */
   public record Listed(
@@ -87,7 +89,7 @@ public final class Memberships {
     }
   }
 
-  /** What the actor is told; by itself. */
+  /** The actor's messages, all of which it sends to itself. */
   public sealed interface Command {}
 
   private record Look() implements Command {}
@@ -100,19 +102,19 @@ public final class Memberships {
 
   private record Remind(PartitionId id) implements Command {}
 
-  /** Nothing that was written without the log is under way any more. */
+  /** No write that bypasses the log is in flight any more. */
   private record Settled(PartitionId id) implements Command {}
 
   private record Joined(PartitionId id, Group group) implements Command {}
 
   private record Left(PartitionId id) implements Command {}
 
-  /** It must not leave yet, and does not take part: without its vote the others may not get on. */
+  /** A stopped member may not leave yet, so it is started: the quorum may need its vote. */
   private record Needed(PartitionId id, List<NodeId> known) implements Command {}
 
   private record Emptied(PartitionId id, List<NodeId> known) implements Command {}
 
-  /** It could not join or leave now, or must not leave yet. */
+  /** Joining or leaving failed, or the member may not leave yet. */
   private record Failed(PartitionId id, MembershipStep.Stage stage, Optional<Throwable> why)
       implements Command {}
 
@@ -120,13 +122,13 @@ public final class Memberships {
   private static final Duration REPORT = Duration.ofSeconds(1);
   private static final Duration REMIND = Duration.ofSeconds(1);
 
-  /** Whatever has failed, its disk for one, is not asked without a pause. */
+  /** The delay before retrying after a failure, such as a disk error. */
   private static final Duration AGAIN = Duration.ofSeconds(5);
 
-  /** Members of a group that was removed stay so long, for the last of them to hear of it. */
+  /** How long members of a removed group stay, so that the last of them learns of the removal. */
   private static final Duration LINGER = Duration.ofSeconds(5);
 
-  /** What is told to the DIR at a time; a message has at most 256 KiB. */
+  /** Limit on groups per report to the DIR, since a message has at most 256 KiB. */
   private static final int MAX_REPORTED = 200;
 
   private final ActorContext<Command> context;
@@ -140,10 +142,10 @@ public final class Memberships {
   private final Map<PartitionId, MembershipStep.Stage> stages = new HashMap<>();
   private final Map<PartitionId, Group> members = new HashMap<>();
 
-  /** What the members were told last. */
+  /** The record last passed to each member. */
   private final Map<PartitionId, PartitionRecord> told = new HashMap<>();
 
-  /** Since when the catalog does not have them. */
+  /** Since when each group has been absent from the catalog. */
   private final Map<PartitionId, Instant> missing = new HashMap<>();
 
   private Memberships(
@@ -170,9 +172,9 @@ public final class Memberships {
   }
 
   /**
-   * The actor of this node; may wait for the disk.
+   * Creates the actor, which may block on the disk.
    *
-   * @param lease how long masters' leases are valid
+   * @param lease the duration of master leases
    */
   public static Behavior<Command> create(
       Registry registry, Entities entities, Groups groups, Content content, Duration lease) {
@@ -267,7 +269,10 @@ public final class Memberships {
     return !keeps || stages.get(id) == MembershipStep.Stage.JOINED;
   }
 
-  /** That the catalog does not have it is not enough to remove what may be all that is left. */
+  /**
+   * Whether a group may be deleted. Absence from the catalog is not enough, since this may be the
+   * last copy.
+   */
   private boolean isGone(PartitionId id) {
     Instant now = Instant.now();
     Instant since = missing.computeIfAbsent(id, p -> now);
@@ -291,7 +296,7 @@ public final class Memberships {
     }
   }
 
-  /** First nobody writes past the log any more, then there is one. */
+  /** Stops the writes that bypass the log, and then creates the log. */
   private void beginLog(PartitionId id) {
     context.getLog().info("group={} event=begins-log", id);
     stages.put(id, MembershipStep.Stage.UNDER_WAY);
@@ -306,7 +311,7 @@ public final class Memberships {
         .isPresent();
   }
 
-  /** Nothing of what it had counts any more: another member begins with nothing. */
+  /** Deletes the member's state and joins as a new, empty member. */
   private void joinAnew(PartitionId id, List<NodeId> known) {
     context.getLog().info("group={} event=joins-anew", id);
     stages.put(id, MembershipStep.Stage.UNDER_WAY);

@@ -8,7 +8,7 @@ import io.troupe.lsm.group.GroupStore;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** Shows each batch of a group's member to an observer, before readers can see it. Thread-safe. */
+/** Passes each batch of a group member to an observer, before readers can see it. Thread-safe. */
 final class ObservedStore implements GroupStore {
   private final GroupStore store;
   private Consumer<WriteBatch> observer = batch -> {};

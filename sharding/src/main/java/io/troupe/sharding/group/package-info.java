@@ -1,26 +1,23 @@
 /**
- * Partition groups: each partition's log on several nodes. The actors here carry messages, leases
- * and time to {@link io.troupe.lsm.group.GroupMember}, which does the work, and have its members
- * changed while it goes on.
+ * Hosts the members of replication groups. The actors here deliver messages, leases and time to
+ * {@link io.troupe.lsm.group.GroupMember}, and change a group's membership while it runs.
  *
- * <p>Who the members are stands in the log itself, as numbered entries; the catalog says who is
- * wanted, and follows. Whoever is master goes on from there ({@link
- * io.troupe.sharding.group.MemberPlan}), so that it does not matter who ends when.
+ * <p>Memberships are numbered log entries; the catalog holds the desired members and follows the
+ * log. Each master continues from that state ({@link io.troupe.sharding.group.MemberPlan}), so any
+ * node may fail at any time.
  *
- * <p><b>Why there are never two masters that can commit.</b> That rests on the log alone: a
- * majority promises an epoch to one master and refuses older ones, and memberships change by one
- * voter at a time, each after the last is committed, so that any two majorities in a row share a
- * member. It needs members that remember: a node that leaves forgets, and comes back as another
- * member. It leaves when there is a newer membership than its own log has, without it; until then a
- * vote may be on its way to it.
+ * <p><b>At most one master can commit.</b> This depends only on the log: a majority promises an
+ * epoch to one master and rejects older ones. Memberships change by one voter at a time, each after
+ * the previous change is committed, so consecutive majorities overlap. Members must remember their
+ * promises, so a node that leaves returns as a new member. It leaves only when a membership without
+ * it is newer than its own log; until then it may be about to become a voter.
  *
- * <p><b>Why no master reads what is old.</b> It answers from its records as long as it has the
- * lease of the group's cell. The view of the cell is the newest committed membership ({@link
- * io.troupe.sharding.group.MasterLease}), and the next one is begun when a majority of <em>its</em>
- * members refuses all before, for good: neighbours share a member of any two majorities, so that no
- * majority of the old view is left to win or renew a lease there, and what was given before has
- * ended. Only a master with the lease of the present view proposes the next membership; so when a
- * view begins, those before the last one had been closed, too.
+ * <p><b>No master serves stale reads.</b> A master reads locally while it holds the lease of the
+ * group's cell. The cell's view is the newest committed membership ({@link
+ * io.troupe.sharding.group.MasterLease}). A view starts when a majority of <em>its</em> members has
+ * permanently closed all earlier views and their leases have expired. Consecutive majorities
+ * overlap, so no majority of the old view remains to grant or renew a lease. Only a master with the
+ * current view's lease proposes the next membership, so all still older views were closed before.
  */
 @NullMarked
 package io.troupe.sharding.group;

@@ -15,19 +15,19 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how a node gets into its cluster, by what it finds at the addresses that it knows. No
- * clock, no I/O.
+ * Decides how a node joins its cluster, from the results of probing the known addresses. Uses no
+ * clock or I/O.
  *
- * <p>It joins members of its own cluster, and of no other. It joins nobody while another process is
- * the same node. Only who was told to may begin a cluster: when it is sure that none of the others
- * is there, or has looked for them for long enough.
+ * <p>A node joins only its own cluster, and not while another process has its node id. Only a node
+ * configured to do so may bootstrap a cluster, once it is sure that no peer is running or has
+ * searched long enough.
  *
- * <p>Of several that may begin one does, also when they find out at the same time: each says so
- * first, and asks the others again. Of those that have said it the one with the lowest address goes
- * on when all others have taken it back (Burns and Lynch, one bit for each).
+ * <p>If several nodes may bootstrap, only one does, even in a race. Each announces its intent and
+ * probes the others again. The announcer with the lowest address proceeds once all others have
+ * withdrawn (the one-bit algorithm of Burns and Lynch).
  */
 final class Arrival {
-  /** Somebody who listens and says nothing may be busy. */
+  /** A process that listens but does not reply may just be busy, so it gets this many probes. */
   private static final int SILENT_FOR_GOOD = 3;
 
   private final Self self;
@@ -36,21 +36,21 @@ final class Arrival {
   private final Map<String, Found> found = new LinkedHashMap<>();
   private final Map<String, Integer> silences = new LinkedHashMap<>();
 
-  /** When it began to look, or last knew of a member. */
+  /** When the search started or last found a member. */
   private long alone;
 
-  /** The others are told that it begins. */
+  /** Whether this node has announced that it will bootstrap. */
   private boolean announced;
 
   /**
-   * Who wants to join.
+   * The joining node.
    *
-   * @param address {@code host:port} of its own
+   * @param address its own {@code host:port}
    * @param process see {@link Found.Node}
-   * @param seeds where it is to join; empty, or itself the first: it may begin a cluster
-   * @param peers who were members when it last ran, or before
-   * @param former those of them that were none any more: where they cannot be reached, or say
-   *     nothing again and again, nobody waits
+   * @param seeds the nodes to join through; it may bootstrap if there are none or it is the first
+   * @param peers the members from its earlier runs
+   * @param former the peers that had already left, which are not waited for if unreachable or
+   *     repeatedly silent
    */
   record Self(
       NodeId node,
@@ -66,21 +66,21 @@ final class Arrival {
   }
 
   /**
-   * How long somebody who may begin a cluster looks for others that cannot be reached.
+   * How long a node that may bootstrap searches for unreachable peers.
    *
-   * @param first where it was never a member
-   * @param again where it was with others, so that there is a cluster that it has to find
+   * @param first applies if it has never been a member
+   * @param again applies if it had peers, so that a cluster may exist
    */
   record Patience(Duration first, Duration again) {}
 
-  /** What to do now. */
+  /** The node's next action. */
   sealed interface Next {
-    /** Go on asking at the {@link #addresses}. */
+    /** Keep probing the {@link #addresses}. */
     record Look(String forWhat) implements Next {}
 
     record Join(List<String> through) implements Next {}
 
-    /** Tell who asks that it {@link Stage#BEGINS}; only answers to later questions count. */
+    /** Report {@link Stage#BEGINS} to peers. Only the results of later probes count. */
     record Announce() implements Next {}
 
     record Begin() implements Next {}
@@ -97,7 +97,7 @@ final class Arrival {
     known.remove(self.address());
   }
 
-  /** What to tell those who ask, while it has not found members. */
+  /** The stage to report to peers while no member has been found. */
   Stage stage() {
     if (announced) {
       return Stage.BEGINS;
@@ -105,22 +105,22 @@ final class Arrival {
     return self.mayBegin() ? Stage.MAY_BEGIN : Stage.LOOKS;
   }
 
-  /** Where to ask who is there, again and again. */
+  /** The addresses to probe repeatedly. */
   Set<String> addresses() {
     return Set.copyOf(known);
   }
 
   void found(String address, Found who) {
     if (who instanceof Found.Node n && n.process() == self.process()) {
-      // This process by another name of its host.
+      // The address is an alias of this process.
       known.remove(address);
       return;
     }
     found.put(address, who);
     silences.merge(address, who instanceof Found.Silence ? 1 : 0, (a, b) -> b == 0 ? 0 : a + b);
     if (who instanceof Found.Node n) {
-      // Those found first may end before they let it in. Among them may be an earlier self, too,
-      // which has to be known to have ended.
+      // The members found first may stop before admitting this node. The list may also include a
+      // previous incarnation, which must be confirmed as gone.
       n.members().stream()
           .filter(m -> !m.address().equals(self.address()))
           .filter(m -> !isOther(n) || m.node().equals(self.node()))
@@ -128,7 +128,7 @@ final class Arrival {
     }
   }
 
-  /** Addresses of the members that the node has heard of. */
+  /** The member addresses that peers have reported. */
   Set<String> members() {
     return found.values().stream()
         .filter(Found.Node.class::isInstance)
@@ -181,7 +181,10 @@ final class Arrival {
         && !n.cluster().equals(self.cluster());
   }
 
-  /** A process that runs answers; one that cannot be reached is no danger to anybody here. */
+  /**
+   * Whether no previous incarnation is running. A running one would reply, and an unreachable one
+   * cannot interfere.
+   */
   private boolean isEarlierSelfGone() {
     return found.values().stream()
         .filter(Found.Node.class::isInstance)
@@ -206,7 +209,7 @@ final class Arrival {
         if (n.stage() == Stage.BEGINS && isLower) {
           announced = false;
         }
-        // One that may begin hears of the announcement before it does.
+        // A peer that may bootstrap will see this node's announcement first.
         boolean goesFirst =
             n.stage() == Stage.BEGINS
                 || n.stage() == Stage.JOINS
@@ -230,25 +233,28 @@ final class Arrival {
     return new Next.Announce();
   }
 
-  /** Who was alone in the end is its cluster itself, unless somebody at such an address is busy. */
+  /**
+   * Whether a cluster may exist elsewhere. A node that last ran alone is the whole cluster, unless
+   * a former peer may just be busy.
+   */
   private boolean hasToFindOthers() {
     return self.peers().stream().anyMatch(p -> !self.former().contains(p) || mayAnswerYet(p));
   }
 
-  /** Whether there is nobody at the address who may be a member. */
+  /** Whether the result rules out an undiscovered member at the address. */
   private boolean isCertain(String address, @Nullable Found who) {
     return switch (who) {
       case null -> false;
       case Found.Node n -> true;
       case Found.Nobody n -> true;
-      // Another program may have come to the port since.
+      // Another program may have taken the port.
       case Found.Silence s -> self.former().contains(address) && !mayAnswerYet(address);
       case Found.NoWay n -> self.former().contains(address);
       case Found.NoSuchHost n -> self.former().contains(address);
     };
   }
 
-  /** What is known of the others, for people. */
+  /** Describes the state of each known address, for the operator. */
   String missing() {
     return known.stream().map(a -> a + " " + describe(a)).collect(Collectors.joining(", "));
   }

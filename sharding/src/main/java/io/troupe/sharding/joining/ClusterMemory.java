@@ -7,9 +7,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
-/** What a node remembers of its cluster from one start to the next. */
+/** The cluster information that a node keeps across restarts. */
 public interface ClusterMemory {
-  /** For nodes that remember nothing: each start may be in another cluster. */
+  /** Stores nothing, so each start may join a different cluster. */
   ClusterMemory NONE =
       new ClusterMemory() {
         @Override
@@ -21,10 +21,10 @@ public interface ClusterMemory {
         public void learned(UUID cluster) {}
       };
 
-  /** Of which it is a member; empty before it has heard. */
+  /** The id of the node's cluster; empty until it is known. */
   Optional<UUID> cluster();
 
-  /** {@code host:port} of nodes that were members once, and none any more when this one ended. */
+  /** {@code host:port} of the nodes that had already left the cluster when this node stopped. */
   default Set<String> former() {
     return Set.of();
   }
@@ -34,9 +34,9 @@ public interface ClusterMemory {
     return Map.of();
   }
 
-  /** Replaces them; durable when it returns. */
+  /** Durably replaces the fenced nodes. */
   default void fence(Map<NodeId, String> nodes) throws IOException {}
 
-  /** Called once, on a thread that may block; durable when it returns. */
+  /** Durably stores the cluster id. Called once, on a thread that may block. */
   void learned(UUID cluster) throws IOException;
 }

@@ -7,28 +7,28 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Who was found at an address. */
+/** The result of probing an address for a node. */
 sealed interface Found {
-  /** The name has no address. */
+  /** The host name does not resolve. */
   record NoSuchHost() implements Found {}
 
-  /** No way leads there, or the host is off. */
+  /** The host is down or unreachable. */
   record NoWay() implements Found {}
 
-  /** The host is there, and nobody listens: no process runs. */
+  /** The host is up, but no process listens. */
   record Nobody() implements Found {}
 
-  /** Somebody listens and says nothing: no node, or one that stands still. */
+  /** A process listens but does not reply: it is hung, or not a node. */
   record Silence() implements Found {}
 
   /**
-   * A node.
+   * A node's description of itself.
    *
-   * @param process tells this process from an earlier one of the same node
-   * @param cluster empty where it does not know yet
-   * @param members of its cluster; empty while it is none itself
+   * @param process distinguishes this incarnation from earlier ones
+   * @param cluster empty if the node does not know its cluster's id yet
+   * @param members the members of its cluster; empty until it has joined
    * @param protocol the {@link io.troupe.actors.directory.Protocol} that its cluster uses
-   * @param waitsFor for people; empty where it serves
+   * @param waitsFor what it is waiting for, as text for the operator; empty once it serves
    * @param fenced see {@link FencedNodes}
    */
   record Node(

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Finds out who is at an address. Never blocks; thread-safe. */
+/** Discovers which node runs at an address. Non-blocking and thread-safe. */
 final class Greeter {
   private final ActorSystem<?> system;
   private final NodeId self;
@@ -18,15 +18,17 @@ final class Greeter {
     this.self = self;
   }
 
-  /** Done within some seconds, and never fails. */
+  /** Probes an address. Completes within a few seconds, and never fails. */
   CompletionStage<Found> greet(String hostPort) {
     return greet(hostPort, false);
   }
 
-  /** The same; with {@code visits}, the other node does not take it for a request to join. */
+  /**
+   * Probes an address. With {@code visits}, the peer does not treat the greeting as a join attempt.
+   */
   CompletionStage<Found> greet(String hostPort, boolean visits) {
     Address address = ClusterNode.address(hostPort);
-    // Another thread looks the name up.
+    // Resolve the host name on another thread.
     return CompletableFuture.supplyAsync(() -> ClusterNode.socket(hostPort))
         .thenCompose(
             socket ->

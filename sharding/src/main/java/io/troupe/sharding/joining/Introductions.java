@@ -4,7 +4,9 @@ import io.troupe.sharding.link.Introduction;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Asks a node over Artery for what newer nodes tell a client at the start of its link. */
+/**
+ * Fetches over Artery the {@link Introduction} that newer nodes send at the start of a client link.
+ */
 public final class Introductions {
   private Introductions() {}
 

@@ -19,7 +19,9 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks around, as {@link Arrival} says, and makes a node a member. Blocks its caller. */
+/**
+ * Probes peers and joins or bootstraps the cluster, as {@link Arrival} decides. Blocks the caller.
+ */
 public final class Joining {
   private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
   private static final Duration LOOK = Duration.ofMillis(50);
@@ -73,7 +75,7 @@ public final class Joining {
   /**
    * Returns when the node is a member.
    *
-   * @throws IllegalStateException if it cannot be, or is none after the limit
+   * @throws IllegalStateException if it cannot join, or has not joined within the limit
    */
   public static void join(ActorSystem<?> system, ClusterSettings s, Duration limit)
       throws InterruptedException {
@@ -118,7 +120,10 @@ public final class Joining {
     return begins || !cluster.selfMember().status().equals(MemberStatus.removed());
   }
 
-  /** Until it is admitted: those through whom it joins may be gone before they let it in. */
+  /**
+   * Performs one discovery step. Repeated until admission, since the chosen members may stop before
+   * then.
+   */
   private void lookAround() {
     ask();
     requireUnfenced();
@@ -133,7 +138,7 @@ public final class Joining {
       }
       case Arrival.Next.Join(List<String> through) -> {
         stage.set(Stage.JOINS);
-        // Asked anew each time it would never be let in.
+        // Restarting the join at each step would keep it from completing.
         if (Collections.disjoint(through, joinsThrough)) {
           joinsThrough = through;
           cluster.joinSeedNodes(through.stream().map(ClusterNode::address).toList());
@@ -148,7 +153,10 @@ public final class Joining {
     }
   }
 
-  /** Somebody may have to be taken out first, by one who has to hear that it is not cut off. */
+  /**
+   * Contacts the members. The join may need an eviction, for which the DIR node must know that it
+   * is not isolated.
+   */
   private void visit() {
     long now = System.nanoTime();
     if (now - visited >= ASK_AGAIN.toNanos()) {
@@ -170,7 +178,7 @@ public final class Joining {
     }
   }
 
-  /** Who waits for people to start other nodes has to say so. */
+  /** Periodically logs what the node waits for, since an operator may have to start other nodes. */
   private void tell(String what) {
     if (System.nanoTime() - told >= TELL_AGAIN.toNanos()) {
       told = System.nanoTime();

@@ -32,11 +32,11 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.pattern.Patterns;
 
 /**
- * Tells whoever wants to join who this node is, and of which cluster. That has an id, drawn by its
- * oldest member where nobody knows one yet; each node writes it down.
+ * The discovery endpoint: replies to joining nodes with this node's identity and cluster. The
+ * oldest member generates the cluster id if there is none, and each node persists it.
  */
 final class Reception {
-  /** Of the actor, below {@code /system}. */
+  /** The actor's name below {@code /system}. */
   static final String NAME = "reception";
 
   private static final NodeId NOBODY = new NodeId(new UUID(0, 0));
@@ -50,9 +50,9 @@ final class Reception {
   sealed interface Command {}
 
   /**
-   * Who are you?
+   * Asks a node to describe itself.
    *
-   * @param visits it is no node that wants to join
+   * @param visits true unless the sender is a node that wants to join
    * @param fenced see {@link FencedNodes}
    */
   record Hello(
@@ -92,7 +92,7 @@ final class Reception {
     NodePort.of(context.getSystem()).ifPresent(port -> port.introduceWith(() -> id, waiting::what));
   }
 
-  /** To run on threads that may block. */
+  /** Creates the actor, which needs a blocking dispatcher. */
   static Behavior<Command> create(NodeId self, Supplier<Stage> stage, ClusterMemory memory) {
     return Behaviors.setup(
         context ->
@@ -121,7 +121,7 @@ final class Reception {
                 }));
   }
 
-  /** Asks the one of another node; fails where that does not answer. */
+  /** Asks another node to describe itself, and fails if it does not reply. */
   static CompletionStage<Found.Node> ask(
       ActorSystem<?> system, Address node, NodeId from, boolean visits) {
     return Patterns.askWithReplyTo(
@@ -132,7 +132,7 @@ final class Reception {
         .thenApply(Found.Node.class::cast);
   }
 
-  /** Asks as somebody who is no node. */
+  /** Asks on behalf of a client rather than a node. */
   static CompletionStage<Found.Node> visit(ActorSystem<?> system, String hostPort) {
     return ask(system, ClusterNode.address(hostPort), NOBODY, true);
   }
@@ -173,7 +173,7 @@ final class Reception {
 
   private Found.Node introduction() {
     List<Found.Resident> members = new ArrayList<>();
-    // One that was admitted and is not up yet may be all that is left of the cluster.
+    // A member that is admitted but not yet up may be all that remains of the cluster.
     if (ADMITTED.contains(cluster.selfMember().status())) {
       for (Member m : cluster.state().getMembers()) {
         if (!m.status().equals(MemberStatus.down())) {
@@ -194,7 +194,7 @@ final class Reception {
         fenced.all());
   }
 
-  /** All members ask the same one, so that there is one id. */
+  /** Gets the cluster id from the oldest member, so that all members have the same. */
   private void look() {
     if (id.isPresent() || !cluster.selfMember().status().equals(MemberStatus.up())) {
       return;

@@ -1,13 +1,13 @@
 package io.troupe.sharding.joining;
 
-/** How far a node is on its way into a cluster. */
+/** A node's progress in joining a cluster. */
 enum Stage {
-  /** It looks for members. */
+  /** The node is searching for members. */
   LOOKS,
-  /** It looks for members, and begins a cluster where there are none. */
+  /** The node is searching for members, and will bootstrap a cluster if there are none. */
   MAY_BEGIN,
-  /** It begins one, unless another does. */
+  /** The node is about to bootstrap a cluster, unless another does. */
   BEGINS,
-  /** It is a member, or has found some to join through. */
+  /** The node is a member, or has found members to join through. */
   JOINS
 }

@@ -8,8 +8,8 @@ import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Keeps out nodes of the version whose records could not grow: no other one understands what they
- * say. They do not send this key, are refused, and end with a line that says so.
+ * Rejects nodes of release 0.1, whose non-extensible records are incompatible with later releases.
+ * They do not send the required key, so they are refused and exit with a message.
  */
 public final class VersionCheck extends JoinConfigCompatChecker {
   private static final Seq<String> KEYS =

@@ -4,10 +4,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
-/**
- * What a node waits for that has started and does not serve yet, for people who ask it.
- * Thread-safe.
- */
+/** Holds the operator-readable reason why a started node does not serve yet. Thread-safe. */
 public final class Waiting implements Extension {
   private static final Id ID = new Id();
 
@@ -19,7 +16,7 @@ public final class Waiting implements Extension {
     return system.registerExtension(ID);
   }
 
-  /** Tells who asks; empty: it waits no more. */
+  /** Sets the reason; empty once the node no longer waits. */
   public void becomes(String now) {
     what = now;
   }

@@ -1,7 +1,7 @@
 /**
- * How a node finds its cluster again, and no other. It asks at the addresses that it knows who is
- * there before it joins: {@link io.troupe.sharding.joining.Arrival} decides, {@link
- * io.troupe.sharding.joining.Reception} answers.
+ * Joins a node to its own cluster, and to no other. The node first contacts all addresses that it
+ * knows: {@link io.troupe.sharding.joining.Reception} replies, and {@link
+ * io.troupe.sharding.joining.Arrival} decides.
  */
 @NullMarked
 package io.troupe.sharding.joining;

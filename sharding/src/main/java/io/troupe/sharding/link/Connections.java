@@ -76,7 +76,10 @@ final class Connections implements AutoCloseable {
     }
   }
 
-  /** Where none can be made, for want of file descriptors, the channel does not keep one either. */
+  /**
+   * Creates the link. If that fails, for example for lack of file descriptors, the channel is
+   * closed so that it does not leak.
+   */
   private Listener.Taken end(SocketChannel channel) throws IOException {
     boolean made = false;
     try {

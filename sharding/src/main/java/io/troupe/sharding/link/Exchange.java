@@ -21,16 +21,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One end of a connection by which both sides send. A thread of its own reads, and carries out what
- * the messages set off.
+ * One end of a bidirectional connection. Its reader thread also runs the work that the messages
+ * trigger.
  */
 final class Exchange implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
 
-  /** Both ends say something each second or so. */
+  /** Both ends send something about every second. */
   private static final long SILENCE_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
-  /** An errand that takes longer holds up what comes behind it. */
+  /** Inline work that takes longer delays the following messages. */
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -44,15 +44,18 @@ final class Exchange implements AutoCloseable {
   private final Runnable ended;
   private final CarryingThread thread;
 
-  /** Until then pools carry out what comes. For the thread alone. */
+  /**
+   * Until this time, work runs on thread pools instead of inline. Used only by the reader thread.
+   */
   private long carriesFrom = System.nanoTime();
 
   /**
-   * Of a connection that is there.
+   * Wraps a connected channel.
    *
-   * @param receiver called for each message, on this connection's thread; an exception ends it
-   * @param ended told once, by that thread, when it is over
-   * @param blocking for what may wait for the socket
+   * @param receiver called for each message on the reader thread; an exception closes the
+   *     connection
+   * @param ended called once on that thread when the connection has closed
+   * @param blocking runs tasks that may wait for the socket
    */
   Exchange(
       SocketChannel channel,
@@ -69,7 +72,8 @@ final class Exchange implements AutoCloseable {
     this.readable = Selector.open();
     channel.register(readable, SelectionKey.OP_READ);
     this.maxMessageBytes = maxMessageBytes;
-    // A channel that is closed stays with the system while a selector has it, and wakes nobody.
+    // Close the selector too: a closed channel keeps its descriptor while registered, and does not
+    // wake the reader.
     this.writer = new LinkWriter(channel, wire, blocking, () -> CloseHelper.quietClose(readable));
     this.frames = new Frames(maxMessageBytes, writer.wire());
     this.receiver = receiver;
@@ -86,7 +90,10 @@ final class Exchange implements AutoCloseable {
     thread.start();
   }
 
-  /** See {@link LinkWriter#send}. What is too long is not sent: the other side would hang up. */
+  /**
+   * See {@link LinkWriter#send}. An oversized frame is not sent, because the peer would close the
+   * connection.
+   */
   boolean send(ByteBuffer frame) {
     if (frame.remaining() - Integer.BYTES > maxMessageBytes) {
       LOG.error("event=message-too-long bytes={} limit={}", frame.remaining(), maxMessageBytes);
@@ -116,7 +123,10 @@ final class Exchange implements AutoCloseable {
     }
   }
 
-  /** A file that is opened or a cold read may wait for the disk: then it is not the only one. */
+  /**
+   * Delivers messages with inline execution, and suspends that after slow work. If one open or cold
+   * read waits for the disk, others are likely to as well.
+   */
   private void take(List<byte[]> messages) {
     long begun = System.nanoTime();
     if (begun - carriesFrom < 0) {

@@ -9,7 +9,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Messages in a stream of bytes: the length as an int, and so many bytes. For one thread. */
+/** Frames messages in a byte stream, each prefixed with its length as an int. Not thread-safe. */
 final class Frames {
   private static final int LENGTH_BYTES = Integer.BYTES;
   private static final int USUAL_BYTES = 64 << 10;
@@ -20,16 +20,16 @@ final class Frames {
   private ByteBuffer buffer = ByteBuffer.allocate(USUAL_BYTES);
 
   /**
-   * Reads frames.
+   * Creates a decoder.
    *
-   * @param maxBytes of one message
+   * @param maxBytes the maximum message size
    */
   Frames(int maxBytes, Wire wire) {
     this.maxBytes = maxBytes;
     this.wire = wire;
   }
 
-  /** A message as it is sent, ready to be read. */
+  /** Frames a message in a buffer that is ready to send. */
   static ByteBuffer of(byte[] message) {
     return ByteBuffer.allocate(LENGTH_BYTES + message.length)
         .putInt(message.length)
@@ -37,7 +37,7 @@ final class Frames {
         .flip();
   }
 
-  /** A message that begins with the number of its request. */
+  /** Frames a message with its request number. */
   static ByteBuffer of(long number, byte[] message) {
     return ByteBuffer.allocate(LENGTH_BYTES + Long.BYTES + message.length)
         .putInt(Long.BYTES + message.length)
@@ -46,7 +46,7 @@ final class Frames {
         .flip();
   }
 
-  /** The same, and then by how long it is waited for. */
+  /** Frames a message with its request number and timeout. */
   static ByteBuffer of(long number, int millis, byte[] message) {
     return ByteBuffer.allocate(LENGTH_BYTES + Long.BYTES + Integer.BYTES + message.length)
         .putInt(Long.BYTES + Integer.BYTES + message.length)
@@ -57,10 +57,10 @@ final class Frames {
   }
 
   /**
-   * Waits for bytes, and gives all messages that are complete then.
+   * Reads from the channel once, and returns all completed messages.
    *
-   * @throws EOFException at the end, also in the middle of a message
-   * @throws IOException for a length that no message has, too
+   * @throws EOFException at the end of the stream, even within a message
+   * @throws IOException also for an invalid length
    */
   List<byte[]> read(ReadableByteChannel from) throws IOException {
     if (from.read(came.clear()) < 0) {
@@ -83,7 +83,7 @@ final class Frames {
     }
   }
 
-  /** Takes one message out; what it gives is the size of the first that is not complete, or 0. */
+  /** Extracts one message and returns 0, or returns the size needed for the incomplete frame. */
   private int next(List<byte[]> found) throws IOException {
     if (buffer.remaining() < LENGTH_BYTES) {
       return LENGTH_BYTES;

@@ -13,13 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection that this node reads from, with a thread of its own, which carries out what the
- * messages set off: the sync of a log, and the answer.
+ * The receiving end of a link between nodes. Its reader thread also runs the work that the messages
+ * trigger: the log sync and the reply.
  */
 final class Incoming implements Listener.Taken {
   private static final Logger LOG = LoggerFactory.getLogger(Incoming.class);
 
-  /** The answer to a greeting, and the only one. */
+  /** The reply to the greeting, which is all that this end ever sends. */
   static final int READS = 1;
 
   private final SocketChannel channel;
@@ -32,11 +32,11 @@ final class Incoming implements Listener.Taken {
   private volatile boolean greeted;
 
   /**
-   * A connection that was just accepted.
+   * Wraps an accepted connection.
    *
-   * @param secret what has to come first
-   * @param receiver called for each message, on this connection's thread
-   * @param ended told when it is over
+   * @param secret the required first message
+   * @param receiver called for each message on the reader thread
+   * @param ended called when the connection has closed
    */
   Incoming(
       SocketChannel channel,

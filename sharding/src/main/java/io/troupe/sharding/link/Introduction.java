@@ -19,8 +19,8 @@ import java.util.UUID;
  * Later releases may append fields.
  *
  * @param cluster empty while the node does not know its cluster's id
- * @param serves whether the node takes requests on this connection
- * @param waitsFor what a starting node is waiting for, for people; empty if nothing
+ * @param serves whether the node accepts requests on this connection
+ * @param waitsFor what a starting node is waiting for, as text for the operator; empty if nothing
  */
 public record Introduction(NodeId node, Optional<UUID> cluster, boolean serves, String waitsFor) {
   private static final UUID UNKNOWN = new UUID(0, 0);

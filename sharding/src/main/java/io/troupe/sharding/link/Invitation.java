@@ -3,9 +3,9 @@ package io.troupe.sharding.link;
 import io.troupe.actors.serialization.KryoSerializable;
 
 /**
- * Where a node takes links.
+ * The information needed to open a direct link to a node.
  *
- * @param port of its host
- * @param secret what a link has to begin with: only those who were invited know it
+ * @param port the node's link port
+ * @param secret the link's required first message, known only to invited nodes
  */
 public record Invitation(int port, long secret) implements KryoSerializable {}

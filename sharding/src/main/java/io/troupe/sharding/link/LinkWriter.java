@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection that this node writes to. Whoever sends writes to the socket at once, and never
- * waits; what the socket does not take follows in the background. Thread-safe.
+ * The sending side of a connection. Callers write directly to the socket without blocking, and any
+ * remainder is written in the background. Thread-safe.
  */
 final class LinkWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LinkWriter.class);
@@ -30,10 +30,9 @@ final class LinkWriter implements AutoCloseable {
 
   private static final int HANDSHAKE_BYTES = 4096;
 
-  /** Who takes nothing for so long is given up. */
+  /** The connection is closed if the peer accepts no bytes for this long. */
   private static final long STALL_MILLIS = 2_000;
 
-  /** What may wait for the socket. */
   static final int MAX_WAITING_BYTES = 8 << 20;
 
   private final SocketChannel channel;
@@ -44,11 +43,11 @@ final class LinkWriter implements AutoCloseable {
   private long waitingBytes;
 
   /**
-   * Writes to a connection that does not block.
+   * Creates a writer for a non-blocking channel.
    *
-   * @param wire makes the one that all goes through
-   * @param blocking for what may wait for the socket
-   * @param closed told when it is closed, by whomever, and perhaps again
+   * @param wire creates the layer through which all bytes pass
+   * @param blocking runs tasks that may wait for the socket
+   * @param closed called on every close, possibly more than once
    */
   LinkWriter(
       SocketChannel channel, Function<Wire.Out, Wire> wire, Executor blocking, Runnable closed) {
@@ -59,11 +58,11 @@ final class LinkWriter implements AutoCloseable {
   }
 
   /**
-   * Connects, and waits until somebody reads at the other end: the system there takes connections,
-   * too, when its process cannot.
+   * Connects and waits for the peer's acknowledgement, since the kernel accepts connections even if
+   * the process hangs.
    *
    * @param greeting the first message
-   * @param blocking for what may wait for the socket
+   * @param blocking runs tasks that may wait for the socket
    */
   static LinkWriter connect(
       InetSocketAddress to, Security security, ByteBuffer greeting, Executor blocking)
@@ -99,24 +98,24 @@ final class LinkWriter implements AutoCloseable {
     }
   }
 
-  /** Through which the other side is read, too. */
+  /** The connection's {@link Wire}, which also decodes incoming bytes. */
   Wire wire() {
     return wire;
   }
 
   /**
-   * Sends a message after all before it.
+   * Sends a message, in order.
    *
-   * @return false where the connection is over, or takes too little: it is not sent then
+   * @return false if it was not sent, because the connection is closed or its queue is full
    */
   boolean send(ByteBuffer frame) {
     if (!hasRoom(frame.remaining())) {
       return false;
     }
     try {
-      wire.send(frame); // not under the lock of this, which it takes behind its own
+      wire.send(frame); // outside this monitor, which is acquired after the wire's lock
       return true;
-    } catch (IOException | RejectedExecutionException e) { // the latter where its owner closes
+    } catch (IOException | RejectedExecutionException e) { // the latter if the owner is closing
       LOG.debug("event=link-broken", e);
       close();
       return false;
@@ -155,7 +154,7 @@ final class LinkWriter implements AutoCloseable {
     }
   }
 
-  /** Whether something is left. */
+  /** Writes as much as possible, and returns whether bytes remain. */
   private synchronized boolean writeSome() throws IOException {
     for (ByteBuffer next = waiting.peek(); next != null; next = waiting.peek()) {
       waitingBytes -= channel.write(next);
@@ -167,7 +166,7 @@ final class LinkWriter implements AutoCloseable {
     return false;
   }
 
-  /** What waits is lost. */
+  /** Closes the connection and discards queued bytes. */
   @Override
   public synchronized void close() {
     waiting.clear();

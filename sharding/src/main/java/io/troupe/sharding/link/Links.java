@@ -18,27 +18,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connections between nodes beside those of the cluster. There a message passes through half a
- * dozen threads, each of which has to be woken; here who sends writes to the socket, and the thread
- * that reads carries out what follows.
+ * Direct TCP links between nodes. An Artery message wakes about six threads; on a link the sender
+ * writes to the socket, and the reader thread runs the resulting work.
  *
- * <p>There may be no link to a node: then {@link #send} says so, and sees to it that there is one
- * soon. What is sent may be lost, and overtake what went another way. Thread-safe.
+ * <p>If there is no link to a node, {@link #send} returns false and requests one. Messages may be
+ * lost, and may overtake those sent over Artery. Thread-safe.
  */
 public final class Links implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Links.class);
 
-  /** Each has a thread. */
+  /** Limited because each link has a thread. */
   static final int MAX_LINKS = 64;
 
   private static final long UNUSED = TimeUnit.MINUTES.toNanos(1);
 
-  /** The other way to nodes. */
+  /** Requests links through the fallback transport. */
   public interface Inviting {
     /**
      * Asks a node for an invitation.
      *
-     * @param anew it is to drop its link to this node, too
+     * @param anew whether that node should also drop its link to this one
      */
     void ask(NodeId node, boolean anew);
   }
@@ -47,7 +46,7 @@ public final class Links implements AutoCloseable {
   private final Listener listener;
   private final Invitation invitation;
 
-  /** For connecting, and for what a socket does not take at once. */
+  /** Runs connects and background writes. */
   private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
 
   private final LongSupplier nanoClock;
@@ -68,11 +67,11 @@ public final class Links implements AutoCloseable {
   }
 
   /**
-   * Takes links from now on.
+   * Starts accepting links.
    *
-   * @param host address to listen on
-   * @param maxMessageBytes of what others send
-   * @param receiver called with each message that arrives, by several threads
+   * @param host the address to listen on
+   * @param maxMessageBytes the maximum size of an incoming message
+   * @param receiver called for each incoming message, from several threads
    */
   public static Links open(
       String host,
@@ -93,16 +92,16 @@ public final class Links implements AutoCloseable {
         security, listener, new Invitation(listener.port(), secret), nanoClock, inviting);
   }
 
-  /** What another node needs to have a link to this one; empty where there are enough. */
+  /** The invitation for a link to this node; empty if the link limit is reached. */
   public Optional<Invitation> invitation() {
     return listener.hasRoom() ? Optional.of(invitation) : Optional.empty();
   }
 
   /**
-   * Sends a message by the link to a node.
+   * Sends a message over the link to a node.
    *
-   * @param question the node will answer it, and {@link #heard} be called then
-   * @return false where there is none: it has to go another way
+   * @param question whether a reply is expected, for which {@link #heard} must be called
+   * @return false if there is no link, so the caller must use the fallback transport
    */
   public boolean send(NodeId to, boolean question, Supplier<byte[]> message) {
     Optional<Way> known = way(to);
@@ -150,7 +149,7 @@ public final class Links implements AutoCloseable {
     return Optional.of(ways.computeIfAbsent(to, node -> new Way(now)));
   }
 
-  /** A node has invited this one. */
+  /** Connects to a node that has sent a requested invitation. */
   public void invited(NodeId by, String host, Invitation invitation) {
     Way way = ways.get(by);
     if (way != null && way.follows()) {
@@ -165,14 +164,14 @@ public final class Links implements AutoCloseable {
           LinkWriter.connect(
               address, security, Frames.of(Incoming.greeting(invitation.secret())), blocking));
       if (ways.get(to) != way) {
-        way.drop(); // which was given up meanwhile
+        way.drop(); // the link was dropped while connecting
       }
     } catch (IOException e) {
       LOG.info("node={} event=no-link reason=\"{}\"", to, e.getMessage());
     }
   }
 
-  /** A node has answered a question, whichever way that came. */
+  /** Records a reply from a node, over any transport. */
   public void heard(NodeId from) {
     Way way = ways.get(from);
     if (way != null) {
@@ -180,7 +179,7 @@ public final class Links implements AutoCloseable {
     }
   }
 
-  /** Gives the link to a node up; the next message asks for another. */
+  /** Drops the link to a node. The next message requests a new one. */
   public void drop(NodeId node) {
     Way way = ways.remove(node);
     if (way != null) {

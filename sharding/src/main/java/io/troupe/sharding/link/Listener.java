@@ -15,11 +15,11 @@ import org.agrona.CloseHelper;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes connections, of which each has a thread. */
+/** Accepts TCP connections, each of which gets its own thread. */
 final class Listener implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
 
-  /** One end of a connection that was taken. */
+  /** The local end of an accepted connection. */
   interface Taken extends AutoCloseable {
     void start();
 
@@ -30,12 +30,12 @@ final class Listener implements AutoCloseable {
     void close();
   }
 
-  /** What becomes of a connection. */
+  /** Creates the local end of each accepted connection. */
   interface Taker {
     /**
-     * Gives it an end that is not started yet.
+     * Creates a link that is not started yet.
      *
-     * @param ended to be told when it is over
+     * @param ended must be called when the link has closed
      */
     Taken take(SocketChannel channel, Consumer<Taken> ended) throws IOException;
   }
@@ -44,7 +44,7 @@ final class Listener implements AutoCloseable {
   private static final int KEEP_ALIVE_SECONDS = 15;
   private static final int KEEP_ALIVE_TRIES = 3;
 
-  /** Such as having no file descriptor left. */
+  /** The pause after a failed accept, as when file descriptors run out. */
   private static final long PAUSE_AFTER_FAILURE = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final ServerSocketChannel server;
@@ -78,7 +78,7 @@ final class Listener implements AutoCloseable {
     return ((InetSocketAddress) server.getLocalAddress()).getPort();
   }
 
-  /** Whether it takes one more. */
+  /** Whether another connection can be accepted. */
   boolean hasRoom() {
     return links.hasRoom();
   }
@@ -91,7 +91,7 @@ final class Listener implements AutoCloseable {
         told = false;
       } catch (ClosedChannelException e) {
         return;
-      } catch (IOException | OutOfMemoryError e) { // the latter where there is no thread for it
+      } catch (IOException | OutOfMemoryError e) { // the latter if no thread can be created
         if (!told) {
           LOG.warn("event=link-refused", e);
           told = true;
@@ -101,7 +101,7 @@ final class Listener implements AutoCloseable {
     }
   }
 
-  /** Notices that the other host has vanished without a word. */
+  /** Enables TCP keep-alive, to detect a dead peer host. */
   static void keepAlive(SocketChannel channel) throws IOException {
     channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
     channel.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);

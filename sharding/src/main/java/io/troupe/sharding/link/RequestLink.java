@@ -23,10 +23,10 @@ import org.agrona.CloseHelper;
 
 /** A client's connection to a {@link NodePort} or a {@link RequestServer}. Thread-safe. */
 public final class RequestLink implements AutoCloseable {
-  /** The number of what only asks whether the node is there; requests have others. */
+  /** The request number reserved for pings. */
   static final long PING = 0;
 
-  /** That of what a node tells a guest by itself. */
+  /** The request number reserved for messages that a node pushes to the client. */
   static final long UNASKED = -1;
 
   private static final int CONNECT_MILLIS = 2_000;
@@ -47,11 +47,11 @@ public final class RequestLink implements AutoCloseable {
   private volatile Consumer<byte[]> unasked = news -> {};
   private volatile boolean over;
 
-  // Under the lock of this.
+  // Guarded by this.
   private int pings;
   private long pingedAt;
 
-  /** Of the first request behind the last word of the node. */
+  /** The time of the first request since the node's last message. */
   private OptionalLong owesSince = OptionalLong.empty();
 
   private RequestLink(
@@ -73,10 +73,10 @@ public final class RequestLink implements AutoCloseable {
   public record Opened(RequestLink link, Introduction peer) {}
 
   /**
-   * Connects to a {@link NodePort}, and waits until the node has introduced itself.
+   * Connects to a {@link NodePort}, and waits for the node's handshake.
    *
-   * @param blocking for what may wait for the socket
-   * @return empty if the process there takes no links on that port, as in release 0.2
+   * @param blocking runs tasks that may wait for the socket
+   * @return empty if the process accepts no links on that port, as in release 0.2
    */
   public static Optional<Opened> open(
       InetSocketAddress to, Security security, int maxMessageBytes, Executor blocking)
@@ -101,9 +101,9 @@ public final class RequestLink implements AutoCloseable {
   }
 
   /**
-   * Connects to a {@link RequestServer}, and waits until the node has answered.
+   * Connects to a {@link RequestServer}, and waits for the node's reply.
    *
-   * @param blocking for what may wait for the socket
+   * @param blocking runs tasks that may wait for the socket
    * @throws IOException also if another process listens there
    */
   public static RequestLink connect(
@@ -156,7 +156,10 @@ public final class RequestLink implements AutoCloseable {
     }
   }
 
-  /** Who gets what the node tells by itself, on the thread that reads; before the first request. */
+  /**
+   * Sets the listener for pushed messages, which runs on the reader thread. Call it before the
+   * first request.
+   */
   public void listen(Consumer<byte[]> listener) {
     unasked = listener;
   }
@@ -164,10 +167,10 @@ public final class RequestLink implements AutoCloseable {
   /**
    * Sends a request.
    *
-   * @param limit told to the node, for which it is no use to go on afterwards
-   * @return the answer, completed on the thread that has read it: what depends on it must not wait
-   *     for anything. Fails at once when the connection is over, and never for the time it takes:
-   *     who does not want to wait any more completes it
+   * @param limit passed to the node, which may abandon the request after it
+   * @return the reply, completed on the reader thread, so dependent stages must not block. It fails
+   *     immediately if the connection closes, but never times out; the caller completes it to stop
+   *     waiting
    */
   public CompletableFuture<byte[]> ask(byte[] request, Duration limit) {
     asked(System.nanoTime());
@@ -193,26 +196,26 @@ public final class RequestLink implements AutoCloseable {
   }
 
   /**
-   * Whether the node has said nothing, not even to a ping, for a second after it was asked. It may
-   * be cut off or stand still, which takes longer to be sure of than others need to take over.
+   * Whether the node has sent nothing, not even a ping reply, for a second after a request. It may
+   * be isolated or hung, and confirming that takes longer than a failover.
    *
-   * @param now of {@link System#nanoTime}
+   * @param now the value of {@link System#nanoTime}
    */
   public synchronized boolean isOverdue(long now) {
     return owesSince.isPresent() && now - owesSince.getAsLong() > OVERDUE;
   }
 
   /**
-   * Finds out whether the node is there, however long requests take. To be called every second or
-   * so.
+   * Checks that the node is alive, however long requests take. Call it about every second.
    *
-   * @return false where it has not answered for a while
+   * @return false if the node has not replied for a while
    */
   public boolean ping() {
     boolean there;
     synchronized (this) {
       long now = System.nanoTime();
-      // After one alone this process may have stood still itself, and not have read the answer.
+      // One unanswered ping is not enough: this process may have been paused before reading the
+      // reply.
       there = pings < 2 || now - pingedAt < SILENCE;
       pingedAt = pings == 0 ? now : pingedAt;
       pings++;

@@ -17,23 +17,26 @@ import java.util.function.Consumer;
  * NodePort}. Thread-safe.
  */
 public final class RequestServer implements AutoCloseable {
-  /** Each has a thread. Others go by the cluster's connections; guests wait. */
+  /**
+   * Limited because each client has a thread. Further trusted clients use Artery, and untrusted
+   * ones wait.
+   */
   private static final int MAX_CLIENTS = 2_048;
 
-  /** Carries requests out. */
+  /** Executes requests. */
   public interface Handler {
     /**
-     * Takes a request, on the thread that has read it.
+     * Handles a request on the reader thread.
      *
-     * @param limit for how long the client waits
-     * @param answer to be called once, or never, from any thread
+     * @param limit how long the client waits
+     * @param answer to be called at most once, from any thread
      */
     void handle(byte[] request, Duration limit, Consumer<byte[]> answer);
 
     /**
-     * Who takes the requests of a guest's connection instead; none are taken unless this says so.
+     * The handler for an untrusted client's connection. By default such clients are refused.
      *
-     * @param tell sends what the guest has not asked for
+     * @param tell pushes an unsolicited message to the client
      */
     default Optional<Handler> ofGuest(Bearer guest, Consumer<byte[]> tell) {
       return Optional.empty();
@@ -56,10 +59,10 @@ public final class RequestServer implements AutoCloseable {
   }
 
   /**
-   * Takes clients from now on.
+   * Starts accepting clients.
    *
-   * @param host address to listen on
-   * @param self whom they have to mean
+   * @param host the address to listen on
+   * @param self the node id that clients must name
    */
   public static RequestServer open(
       String host, Security security, NodeId self, int maxMessageBytes, Handler handler)
@@ -80,7 +83,7 @@ public final class RequestServer implements AutoCloseable {
         blocking);
   }
 
-  /** What a client says first: another node may have got the port meanwhile. */
+  /** A client's first message. It names the node, since another may have taken the port. */
   static byte[] greeting(NodeId node) {
     return ByteBuffer.allocate(2 * Long.BYTES)
         .putLong(node.uuid().getMostSignificantBits())

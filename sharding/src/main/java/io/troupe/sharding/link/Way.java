@@ -4,44 +4,43 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to one node: whether there is a link, and whether it is good. A connection whose packets
- * are lost looks like one that is slow, and after the network is mended it may be silent for as
- * long as that was broken; so when a node does not answer, both ends get new ones. Thread-safe.
+ * Tracks whether the link to one node exists and is healthy. A connection that loses packets looks
+ * merely slow, and after the network recovers it may stay silent for as long as the outage lasted.
+ * If a node does not reply, both directions therefore reconnect. Thread-safe.
  */
 final class Way {
-  /** How long a node may leave questions without an answer. */
+  /** How long a node may leave requests unanswered. */
   static final long SILENCE = TimeUnit.SECONDS.toNanos(2);
 
-  /** Between one attempt to get a link and the next; longer while nothing is answered. */
+  /** The delay between link requests, which grows while there are no replies. */
   static final long AGAIN = TimeUnit.SECONDS.toNanos(2);
 
   private static final long LONGEST_AGAIN = TimeUnit.MINUTES.toNanos(1);
 
   private @Nullable LinkWriter link;
 
-  /** An invitation is to come. */
   private boolean asked;
 
   private boolean everAsked;
   private long askedAt;
   private long pause = AGAIN;
 
-  /** A question is. */
+  /** Whether a request awaits its reply. */
   private boolean unanswered;
 
   private long unansweredSince;
   private long questionAt;
   private long usedAt;
 
-  /** What to do with a message. */
+  /** How to send a message. */
   enum Choice {
-    /** There is a link. */
+    /** Use the link. */
     LINK,
-    /** Another way; and ask the node for a link. */
+    /** Use the fallback transport, and request a link. */
     ASK,
-    /** Another way; and ask for a link, and that the node gives its own up. */
+    /** Use the fallback transport, request a link, and ask the node to drop its own. */
     BEGIN_ANEW,
-    /** Another way. */
+    /** Use the fallback transport. */
     OTHER
   }
 
@@ -50,13 +49,13 @@ final class Way {
   }
 
   /**
-   * Says how a message is to go.
+   * Chooses how to send a message.
    *
-   * @param question the node will answer it, whichever way
+   * @param question whether the node will reply, over any transport
    */
   synchronized Choice choose(boolean question, long now) {
     usedAt = now;
-    // Who does not repeat a question does not need the answer any more.
+    // A request that is not repeated no longer needs a reply.
     boolean waits = unanswered && now - questionAt <= SILENCE;
     boolean silent = waits && now - unansweredSince > SILENCE;
     if (question) {
@@ -82,7 +81,7 @@ final class Way {
     return link;
   }
 
-  /** An invitation has come; false where none was asked for, or another one is being followed. */
+  /** Accepts an invitation. Returns false if none was requested or one was already accepted. */
   synchronized boolean follows() {
     boolean follows = asked;
     asked = false;
@@ -95,13 +94,13 @@ final class Way {
     unanswered = false;
   }
 
-  /** The node has answered a question, whichever way. */
+  /** Records a reply from the node, over any transport. */
   synchronized void heard() {
     unanswered = false;
     pause = AGAIN;
   }
 
-  /** Gives a link up, unless there is a newer one. */
+  /** Drops a link, unless a newer one has replaced it. */
   synchronized void drop(LinkWriter old) {
     if (link == old) {
       drop();

@@ -14,7 +14,7 @@ import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
 import scala.Option;
 
-/** Has Pekko make and take its connections as a {@link Security} says. */
+/** Secures Pekko's Artery connections according to a {@link Security}. */
 public final class Artery implements SSLEngineProvider {
   private static final String TRANSPORT = "pekko.remote.artery.transport";
 
@@ -24,7 +24,7 @@ public final class Artery implements SSLEngineProvider {
     this.security = security;
   }
 
-  /** What an ActorSystem is made of. */
+  /** Returns the setup for an ActorSystem with the given security. */
   public static ActorSystemSetup setup(Config config, Security security) {
     if (security.mode() == Mode.NONE) {
       return ActorSystemSetup.create(BootstrapSetup.create(config));
@@ -37,8 +37,8 @@ public final class Artery implements SSLEngineProvider {
   }
 
   /**
-   * Whether connections beside the cluster's give nothing away. They would where somebody has
-   * encrypted these by settings of Pekko alone.
+   * Whether direct links are as secure as Artery. They are not if only Pekko's own settings encrypt
+   * Artery.
    */
   public static boolean allowsLinks(ActorSystem<?> system) {
     return allowsLinks(system.settings().config(), Security.of(system));
@@ -59,7 +59,7 @@ public final class Artery implements SSLEngineProvider {
     return security.engine(true);
   }
 
-  /** The engine has done that. */
+  /** Does nothing, because the engine has already verified the peer. */
   @Override
   public Option<Throwable> verifyClientSession(String host, SSLSession session) {
     return Option.empty();

@@ -9,7 +9,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLSocket;
 import org.agrona.CloseHelper;
 
-/** A connection of TLS that this process makes and waits for. */
+/** An outgoing, blocking TLS connection. */
 final class Call implements AutoCloseable {
   private final SSLSocket socket;
 
@@ -18,9 +18,9 @@ final class Call implements AutoCloseable {
   }
 
   /**
-   * Connects; the handshake is still to come.
+   * Connects without starting the handshake.
    *
-   * @param limit of each wait
+   * @param limit the timeout for connecting and for each read
    */
   static Call to(String hostPort, Trust trust, Optional<Key> own, Duration limit)
       throws IOException {

@@ -27,22 +27,26 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How a user's programs find the key of a node that the same user runs on this machine: it leaves
- * the settings that lead there in a file that is named after its address. They hold no secret.
+ * Lets a user's programs find the key of a node that the same user runs on this machine. The node
+ * writes the necessary settings to a pointer file named after its address. The file holds no
+ * secret.
  */
 public final class LocalNodes {
-  /** Where a node with role dir issues keys; it says so itself. */
+  /** The setting in which a DIR node publishes the address of its certificate authority. */
   public static final String OFFICE = "troupe.tls.office";
 
   private static final String SUFFIX = ".conf";
 
-  /** Nothing else is taken from such a file: root reads those of the user of the package. */
+  /**
+   * Only these settings are read from a pointer file, because root reads the files of the package's
+   * service user.
+   */
   private static final List<String> KEYS =
       List.of(Mode.KEY, KeyFile.KEY, KeyFile.AUTHORITIES, KeyFile.PASSWORD, OFFICE);
 
   private LocalNodes() {}
 
-  /** Where a node of this process leaves it. */
+  /** The path of the pointer file for a node of this process. */
   public static Path file(Config config, String hostPort) {
     return PointerPlaces.own(config).resolve(name(hostPort));
   }
@@ -56,7 +60,7 @@ public final class LocalNodes {
     return hostPort.replaceAll("[^A-Za-z0-9.-]", "_") + SUFFIX;
   }
 
-  /** What a node puts into it. */
+  /** Renders the content of a pointer file. */
   public static String text(Mode mode, KeyFile key, String office) {
     return ConfigFactory.parseMap(
             Map.of(
@@ -74,7 +78,7 @@ public final class LocalNodes {
         .render(ConfigRenderOptions.defaults().setOriginComments(false).setJson(false));
   }
 
-  /** The settings of a client that is to ask these nodes: with a key, where it has none itself. */
+  /** Adds a local node's key to the settings of a client of these nodes, unless it has a key. */
   public static Config complete(Config config, List<String> nodes) {
     Optional<Mode> mode = Mode.of(config);
     if (KeyFile.of(config).isPresent() || mode.equals(Optional.of(Mode.NONE))) {
@@ -88,7 +92,10 @@ public final class LocalNodes {
         .orElse(config);
   }
 
-  /** Files outlast their nodes, so that who listens there now has to say which is meant. */
+  /**
+   * Finds a local node by its port. Pointer files outlive their nodes, so the listener's
+   * certificate decides which applies.
+   */
   private static Optional<Config> byAnotherName(Config config, String node) {
     String ending = name(node.substring(node.lastIndexOf(':')));
     List<Config> atPort = left(config, true, name -> name.endsWith(ending));
@@ -97,7 +104,10 @@ public final class LocalNodes {
         : Optional.empty();
   }
 
-  /** The settings of the nodes that issue keys and have such a one, the last started first. */
+  /**
+   * The settings of the local certificate authorities whose key matches, most recently started
+   * first.
+   */
   public static List<Config> offices(Config config, Predicate<Key> key) {
     return left(config, true, name -> name.endsWith(SUFFIX)).stream()
         .filter(found -> !found.getString(OFFICE).isEmpty() && has(found, key))
@@ -124,10 +134,10 @@ public final class LocalNodes {
   }
 
   /**
-   * What the files of such names say whose keys are still there, the newest first.
+   * Reads the matching pointer files whose keys still exist, newest first.
    *
-   * @param isHere whether a node of this machine is meant: of others the user of the units has no
-   *     say
+   * @param isHere whether the node is local; the systemd service user's files are ignored for
+   *     remote nodes
    */
   private static List<Config> left(Config config, boolean isHere, Predicate<String> name) {
     record Left(File file, long at) {}
@@ -147,7 +157,7 @@ public final class LocalNodes {
           ConfigFactory.parseMap(
               KEYS.stream().collect(Collectors.toMap(key -> key, all::getString)), file.getPath());
       Optional<KeyFile> key = KeyFile.of(found);
-      // A node that was killed leaves it, and anybody may have put a key where its own was.
+      // A killed node leaves its file behind, and another user may have put a key at that path.
       return key.isPresent() && key.get().isOf(Files.getOwner(file.toPath()))
           ? Optional.of(found)
           : Optional.empty();
@@ -157,9 +167,9 @@ public final class LocalNodes {
   }
 
   /**
-   * Of a client with such settings.
+   * Creates a client's security from its settings.
    *
-   * @throws IOException with a line that says why its key is of no use
+   * @throws IOException with a one-line reason if the key is unusable
    */
   public static Security security(Config complete) throws IOException {
     Optional<KeyFile> file = KeyFile.of(complete);

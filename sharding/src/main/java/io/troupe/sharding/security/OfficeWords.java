@@ -19,15 +19,16 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * What is said to an office, and by it: their number as an int, then each as by {@code writeUTF}.
+ * The format of certificate authority requests and replies: the number of fields as an int, then
+ * each field as by {@code writeUTF}.
  */
 public final class OfficeWords {
-  /** The first of an answer; else that is {@link #NO}, and the second says why. */
+  /** The first field of a successful reply. A failure has {@link #NO}, followed by the reason. */
   public static final String YES = "yes";
 
   public static final String NO = "no";
 
-  /** Asks for a certificate of the next word, a public key, for who is calling. */
+  /** Requests a certificate for the caller, with the public key in the next field. */
   public static final String RENEW = "renew";
 
   private OfficeWords() {}
@@ -41,7 +42,7 @@ public final class OfficeWords {
     out.flush();
   }
 
-  /** At least one. */
+  /** Reads a message, which must have at least one field. */
   public static List<String> read(InputStream from, int most) throws IOException {
     DataInputStream in = new DataInputStream(new BufferedInputStream(from));
     int count = in.readInt();
@@ -64,7 +65,7 @@ public final class OfficeWords {
         .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(word)));
   }
 
-  /** Of a pair whose public key was sent, and the chain that came for it. */
+  /** Combines a key pair with the certificate chain issued for it. */
   public static Key key(KeyPair pair, String chain) throws IOException {
     try {
       return new Key(pair.getPrivate(), Pem.certificates(chain));

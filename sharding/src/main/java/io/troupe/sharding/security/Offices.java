@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
 
-/** Calls to an office: where a node with role dir issues keys. They block. */
+/** A blocking client for the certificate authority on DIR nodes. */
 public final class Offices {
   private static final Duration LIMIT = Duration.ofSeconds(15);
   private static final int MOST_WORDS = 1 << 20;
@@ -23,10 +23,10 @@ public final class Offices {
   private Offices() {}
 
   /**
-   * Asks one.
+   * Sends a request.
    *
-   * @return the words behind its yes
-   * @throws IOException with a line that says why not
+   * @return the reply's fields after its status
+   * @throws IOException with a one-line reason if the request fails or is refused
    */
   public static List<String> ask(String office, Trust trust, Optional<Key> own, String... words)
       throws IOException {
@@ -59,7 +59,7 @@ public final class Offices {
     };
   }
 
-  /** Has whichever office renew a key; empty while none is known. */
+  /** Renews the key at any online certificate authority; empty if none is known. */
   public static Optional<Key> renew(DirectoryView view, Security security) throws IOException {
     List<String> offices =
         view.services().stream()

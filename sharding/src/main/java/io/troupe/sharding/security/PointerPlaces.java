@@ -13,12 +13,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The directories in which nodes leave the files of {@link LocalNodes}. */
+/** The directories in which nodes write the pointer files of {@link LocalNodes}. */
 final class PointerPlaces {
   private static final String KEY = "troupe.tls.local-nodes";
   private static final String AUTO = "auto";
 
-  /** As troupe@.service has it. For its user and root, who mounts what such nodes serve. */
+  /**
+   * As in troupe@.service. Read by the service user, and by root, which mounts those nodes'
+   * volumes.
+   */
   private static final Path OF_UNITS = Path.of("/var/lib/troupe/.config");
 
   private static final Path SELF = Path.of("/proc/self");
@@ -27,7 +30,9 @@ final class PointerPlaces {
 
   private PointerPlaces() {}
 
-  /** Where this process writes: among the temporary files for a user without a writable home. */
+  /**
+   * The directory that this process writes to; a temporary one if the user has no writable home.
+   */
   static Path own(Config config) {
     if (!config.getString(KEY).equals(AUTO)) {
       return Path.of(config.getString(KEY));
@@ -36,7 +41,9 @@ final class PointerPlaces {
     return canBeWritten(usual) ? usual : temporary(tmp(), true).orElse(usual);
   }
 
-  /** Where it looks; mount(8) and cron have another environment than a shell. */
+  /**
+   * All directories to search, since mount(8) and cron have a different environment than a shell.
+   */
   static List<Path> all(Config config, boolean withUnits) {
     if (!config.getString(KEY).equals(AUTO)) {
       return List.of(own(config));
@@ -57,7 +64,7 @@ final class PointerPlaces {
         .filter(Path::isAbsolute);
   }
 
-  /** Below "?" for a user whom the system does not know. */
+  /** The user's configuration directory, which is below "?" for a user unknown to the system. */
   private static Path home() {
     return Path.of(System.getProperty("user.home"), ".config");
   }
@@ -81,7 +88,10 @@ final class PointerPlaces {
         && Files.isWritable(there);
   }
 
-  /** Empty unless it is this user's alone: anybody may have made one of that name. */
+  /**
+   * The user's temporary directory; empty unless it is private to this user, since anyone could
+   * have created it.
+   */
   static Optional<Path> temporary(Path below, boolean makes) {
     try {
       Path directory = below.resolve("troupe-nodes-" + Files.getAttribute(SELF, "unix:uid"));

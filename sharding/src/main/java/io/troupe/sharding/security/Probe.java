@@ -20,32 +20,35 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import org.agrona.CloseHelper;
 
-/** Finds out whether keys are why a node says nothing. Blocks for some seconds. */
+/**
+ * Diagnoses whether a node is unresponsive because of a key or TLS problem. Blocks for a few
+ * seconds.
+ */
 public final class Probe {
   private static final Duration LIMIT = Duration.ofSeconds(2);
 
   private Probe() {}
 
-  /** Who is at an address. */
+  /** The result of probing an address. */
   public sealed interface Seen {
     /**
-     * Nobody, or not yet.
+     * No node responds, at least not yet.
      *
-     * @param why for people
-     * @param listens though it says nothing
+     * @param why the reason, for the user
+     * @param listens whether the port is open nevertheless
      */
     record Nobody(String why, boolean listens) implements Seen {}
 
-    /** Somebody who knows no TLS. */
+    /** The peer does not use TLS. */
     record Open() implements Seen {}
 
     /**
-     * Somebody with a key.
+     * The peer uses TLS.
      *
-     * @param shown its certificates, not verified; none where they have expired
+     * @param shown its unverified certificates; empty if they have expired
      */
     record Closed(List<X509Certificate> shown) implements Seen {
-      /** Whether it claims to be of the cluster of that key. */
+      /** Whether the peer claims to belong to the key's cluster. */
       public boolean isOf(Key key) {
         return !shown.isEmpty()
             && key.authorities().stream()
@@ -55,7 +58,9 @@ public final class Probe {
     }
   }
 
-  /** Hangs up on seeing a certificate, so that the other side has nobody to refuse and to log. */
+  /**
+   * Probes an address. Disconnects on receiving a certificate, so that the peer logs no refusal.
+   */
   public static Seen look(String hostPort) {
     Socket plain = new Socket();
     List<X509Certificate> shown = new ArrayList<>();
@@ -91,21 +96,21 @@ public final class Probe {
     }
   }
 
-  /** Lets a closed node refuse this process, so that its log tells of it, too. */
+  /** Connects to a secured node without a key, so that the refusal also appears in its log. */
   public static void callWithoutKey(String hostPort) {
     Trust any = new Trust(chain -> chain, bearer -> false);
     try (Call call = Call.to(hostPort, any, Optional.empty(), LIMIT)) {
       call.socket().startHandshake();
       var unused = call.socket().getInputStream().read();
     } catch (IOException refused) {
-      // As it should be.
+      // The refusal is expected.
     }
   }
 
   /**
-   * Empty where they are not.
+   * Explains a key or TLS problem with a node; empty if there is none.
    *
-   * @param withoutKey what helps who has none
+   * @param withoutKey the advice for a client without a key
    */
   public static Optional<String> whyRefused(String hostPort, Security security, String withoutKey) {
     if (security.key().isEmpty()) {
@@ -116,7 +121,7 @@ public final class Probe {
     Trust trust = security.trust();
     try (Call call = Call.to(hostPort, trust, security.key(), LIMIT)) {
       call.socket().startHandshake();
-      // Its verdict on this key comes behind the handshake; whom it takes it tells nothing.
+      // The peer rejects a key only after the handshake, and sends nothing if it accepts it.
       return call.socket().getInputStream().read() < 0
           ? Optional.of("at " + hostPort + " " + Causes.NOT_TAKEN)
           : Optional.empty();

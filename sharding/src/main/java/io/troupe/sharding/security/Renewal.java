@@ -14,22 +14,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the key of a process fresh, on a thread of its own: takes another one that somebody has put
- * into its file, and has one that the cluster has issued renewed when a third of its time is over.
+ * Keeps a process's key current, on its own thread. It reloads the key file when that changes, and
+ * renews a cluster-issued key after a third of its lifetime.
  */
 public final class Renewal implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Renewal.class);
 
-  /** A certificate counts from so long before it is issued: the clock of a client may be late. */
+  /** Certificates are backdated by this much, since a client's clock may be slow. */
   public static final Duration BACKDATED = Duration.ofDays(1);
 
   private static final Duration LONGEST_PAUSE = Duration.ofHours(1);
   private static final Duration END_LIMIT = Duration.ofSeconds(5);
   private static final int TRIES_A_LIFETIME = 30;
 
-  /** Who renews. */
+  /** The source of renewed keys. */
   public interface Issuer {
-    /** Empty where there is nobody to do so now. */
+    /** Renews a key; empty if no certificate authority is available. */
     Optional<Key> renew(Bearer bearer) throws IOException;
   }
 
@@ -60,7 +60,7 @@ public final class Renewal implements AutoCloseable {
         c.getNotBefore().toInstant().plus(BACKDATED), c.getNotAfter().toInstant());
   }
 
-  /** Of a certificate that the cluster has issued. */
+  /** Whether a cluster-issued certificate is due for renewal. */
   public static boolean isDue(X509Certificate c, Instant now) {
     return now.isAfter(c.getNotAfter().toInstant().minus(lifetime(c).multipliedBy(2).dividedBy(3)));
   }
@@ -106,7 +106,7 @@ public final class Renewal implements AutoCloseable {
           file.path(),
           e.toString().replaceFirst("^java.io.IOException: ", ""));
     }
-    // Also after success: by a clock that is far ahead each new one is due.
+    // Pause after success too: if the clock is far ahead, each new certificate is due immediately.
     notBefore = now.plus(part.compareTo(LONGEST_PAUSE) < 0 ? part : LONGEST_PAUSE);
   }
 
@@ -114,7 +114,10 @@ public final class Renewal implements AutoCloseable {
     return key.certificate().getNotAfter().toInstant();
   }
 
-  /** Waits for one that is under way: a key that only verbs use is renewed, too. */
+  /**
+   * Waits for a renewal in progress, so that a key used only by short-lived subcommands is renewed
+   * too.
+   */
   @Override
   public void close() {
     upkeep.close();

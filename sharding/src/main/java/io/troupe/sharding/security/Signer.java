@@ -27,7 +27,7 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 
 /**
- * Signs capabilities, and fetches the keys of other nodes that do, by the cluster's connections.
+ * Signs capabilities, and fetches other nodes' signing keys over the cluster's connections.
  * Thread-safe.
  */
 public final class Signer {
@@ -48,7 +48,7 @@ public final class Signer {
     this.others = new NodeRoutes<>(system, NAME);
   }
 
-  /** That of a node. */
+  /** Starts a node's signer. */
   public static Signer start(ActorSystem<?> system, NodeId self) {
     Signer signer = new Signer(system, self);
     var unused =
@@ -79,9 +79,10 @@ public final class Signer {
   }
 
   /**
-   * A capability that is valid from now on.
+   * Signs a capability that is valid from now on.
    *
-   * @param places of the file, and of each further file of a run; all in the same view
+   * @param places the locations of the file and of each further file in its run, all in the same
+   *     view
    */
   public byte[] sign(Bearer bearer, FileId file, int rights, List<XLocSet> places) {
     SigningKeys.Secret secret = keys.current();
@@ -104,7 +105,10 @@ public final class Signer {
         .signed(secret.bytes());
   }
 
-  /** ENOENT where that node has none such, ETIMEDOUT where it does not answer. */
+  /**
+   * Gets a node's signing secret. Fails with ENOENT if the node does not have it, or ETIMEDOUT if
+   * it does not reply.
+   */
   public CompletionStage<Result<byte[]>> secret(NodeId signer, long number) {
     if (signer.equals(self)) {
       return CompletableFuture.completedFuture(own(number));

@@ -8,14 +8,14 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * The keys that one node signs capabilities with: drawn anew every ten minutes, and never stored.
- * Thread-safe.
+ * The keys with which a node signs capabilities. They rotate every ten minutes and are never
+ * stored. Thread-safe.
  */
 final class SigningKeys {
   static final Duration USED = Duration.ofMinutes(10);
   private static final int SECRET_BYTES = 32;
 
-  /** One of them. */
+  /** One signing key. */
   record Secret(long number, byte[] bytes, long drawnNanos) {}
 
   private final SecureRandom random = new SecureRandom();
@@ -43,7 +43,7 @@ final class SigningKeys {
     return current;
   }
 
-  /** As long as something that it has signed may be valid. */
+  /** Finds a key, for as long as a capability signed with it may be valid. */
   synchronized Optional<byte[]> find(long number) {
     long now = nanoClock.getAsLong();
     return Stream.of(current, former)

@@ -10,8 +10,8 @@ import java.util.UUID;
 import javax.net.ssl.SSLParameters;
 
 /**
- * How a guest finds the request port if it or the node runs release 0.2: the node sends its id and
- * that port at its cluster port. Trusted clients get it when they ask for it.
+ * A node's id and request port, which it sends on its cluster port. An untrusted client needs them
+ * if it or the node runs release 0.2. Trusted clients get them on request.
  *
  * <pre>
  *   0 node uuid | 16 port i32
@@ -30,10 +30,10 @@ public record Signpost(NodeId node, int port) {
   }
 
   /**
-   * Reads the signpost of the node at {@code host:port}; blocks for up to some seconds.
+   * Reads the reply of the node at {@code host:port}. Blocks for up to a few seconds.
    *
-   * @throws IOException also if this client is trusted and the node has no signpost for it: the
-   *     node is still starting, or runs release 0.2
+   * @throws IOException also if this client is trusted and the node sends no reply, because it is
+   *     still starting or runs release 0.2
    */
   public static Signpost read(String hostPort, Security security) throws IOException {
     try (Call call = Call.to(hostPort, security.trust(), security.key(), LIMIT)) {

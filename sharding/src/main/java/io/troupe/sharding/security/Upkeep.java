@@ -4,11 +4,11 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Does something that may block at once and then each second, on a thread of its own. */
+/** Runs a blocking task on its own thread, immediately and then every second. */
 public final class Upkeep implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
-  /** What is done. */
+  /** The periodic task. */
   public interface Round {
     void run() throws InterruptedException;
   }
@@ -18,9 +18,9 @@ public final class Upkeep implements AutoCloseable {
   private final Duration endLimit;
 
   /**
-   * One that is not started yet.
+   * Creates the thread without starting it.
    *
-   * @param endLimit for so long {@link #close} waits for a round that is under way
+   * @param endLimit how long {@link #close} waits for a running task
    */
   public Upkeep(String name, Round round, Duration endLimit) {
     this.thread = Thread.ofPlatform().daemon().name(name).unstarted(() -> run(round));

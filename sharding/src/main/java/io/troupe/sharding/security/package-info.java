@@ -1,7 +1,7 @@
 /**
- * What nodes and clients alike do with their keys: the cluster's connections within TLS ({@link
- * io.troupe.sharding.security.Artery}), calls to who issues keys, and their {@link
- * io.troupe.sharding.security.Renewal}.
+ * Key handling that nodes and clients share: TLS for cluster connections ({@link
+ * io.troupe.sharding.security.Artery}), requests to the certificate authority, and key renewal
+ * ({@link io.troupe.sharding.security.Renewal}).
  */
 @NullMarked
 package io.troupe.sharding.security;

@@ -87,13 +87,13 @@ final class DirectoryCoreTest {
     beat(speaking(2, 3));
     assertThat(core.view(state, NOW).protocol()).isEqualTo(Protocol.FIRST);
 
-    // One that is away has to understand the others when it is back.
+    // An offline node must understand the others when it returns.
     beat(speaking(1, 2));
     assertThat(core.view(state, NOW).protocol()).isEqualTo(2);
     beat(speaking(1, 3));
     assertThat(core.news(state, ViewVersion.NONE, NOW).protocol()).isEqualTo(3);
 
-    // Nobody sends anything to who would not understand it.
+    // A node with an older protocol is refused, so it gets no messages that it cannot parse.
     assertThat(core.heartbeat(state, speaking(4, 2), NOW))
         .isInstanceOfSatisfying(
             Result.Failed.class, f -> assertThat(f.detail()).contains("install the version"));
@@ -150,7 +150,7 @@ final class DirectoryCoreTest {
     assertThat(core.drain(state, second, true, NOW).orThrow()).isPresent();
   }
 
-  /** It would have to go again soon, and each time is a pause. */
+  /** It would soon have to hand over again, and each hand-over pauses the set. */
   @Test
   void whoDrainsIsMadeMasterOfNoSet() {
     beat(speaking(1, 3));
@@ -169,7 +169,7 @@ final class DirectoryCoreTest {
     core.showsTime(s.node(), NOW.minusSeconds(90), NOW);
     assertThat(clockAheadSeconds()).isEqualTo(-90);
 
-    // One that was long on its way says nothing about the clock, and less than the next one.
+    // A delayed heartbeat must not be taken for clock skew.
     core.showsTime(s.node(), NOW.minusMillis(5), NOW);
     core.showsTime(s.node(), NOW.minusSeconds(4), NOW);
     assertThat(clockAheadSeconds()).isZero();
@@ -177,7 +177,7 @@ final class DirectoryCoreTest {
     core.showsTime(s.node(), NOW.plusSeconds(7), NOW);
     assertThat(clockAheadSeconds()).isEqualTo(7);
 
-    // It was set right: nobody is told for longer than it takes to see that.
+    // After the clock is corrected, the skew disappears with the old samples.
     for (int beat = 0; beat < 10; beat++) {
       core.showsTime(s.node(), NOW, NOW);
     }
@@ -214,7 +214,7 @@ final class DirectoryCoreTest {
     assertThat(next.view(state, later.plusSeconds(6)).online(Role.OSD)).isEmpty();
     DirectoryState more = state.with(service(3, 10, Role.OSD));
     assertThat(next.view(more, later).online(Role.OSD)).hasSize(2);
-    // A volume goes to none that may be the one that has died.
+    // No volume is placed on a node that may be the failed master.
     assertThat(errno(next.plan(state, "a", POLICY, 1, 1, ID, later))).isEqualTo(Errno.EAGAIN);
     next.heartbeat(state, service(1, 10, Role.OSD, Role.MRC), later).orThrow();
     assertThat(next.plan(state, "a", POLICY, 1, 1, ID, later).orThrow().members()).hasSize(1);
@@ -339,7 +339,7 @@ final class DirectoryCoreTest {
 
     assertThat(left.services()).extracting(s -> s.address()).containsExactly("h:1", "h:2");
     assertThat(left.volumes()).hasSize(1);
-    // After a restart nobody has been heard of yet.
+    // After a restart, silence is counted from the DIR's start.
     DirectoryCore restarted = new DirectoryCore(LIMITS, NOW.plus(Duration.ofDays(31)));
     assertThat(restarted.forget(state, NOW.plus(Duration.ofDays(32)))).isEmpty();
   }

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The DIR over the real store; the volumes that it asks are the test. */
+/** Tests the DIR on a real store, with a probe in place of the Volume entities. */
 final class DirectoryEntityTest {
   private static final Duration LIMIT = Duration.ofSeconds(15);
   private static final Duration QUIET = Duration.ofMillis(100);
@@ -306,7 +306,7 @@ final class DirectoryEntityTest {
             Clock.systemUTC()));
   }
 
-  /** One of several whose disks, or most of them, are nearly full. */
+  /** The master of a replicated DIR whose disks are nearly full. */
   private record Full(boolean getsRoom) implements Tenure {
     @Override
     public Mastership mastership() {
@@ -384,7 +384,7 @@ final class DirectoryEntityTest {
     assertThat(view().volumes()).isEqualTo(state.volumes());
   }
 
-  @SuppressWarnings("unchecked") // the registry knows no types
+  @SuppressWarnings("unchecked") // the registry is untyped
   private DurableStateUpdateStore<Object> store() {
     return DurableStateStoreRegistry.get(kit.system().classicSystem())
         .getDurableStateStoreFor(

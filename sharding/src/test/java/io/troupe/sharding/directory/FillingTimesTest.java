@@ -16,7 +16,7 @@ final class FillingTimesTest {
   private final FillingTimes times = new FillingTimes();
   private Instant now = Instant.EPOCH;
 
-  /** What is told of a member that has so much after so many more seconds. */
+  /** Advances time, reports a percentage, and returns the estimated seconds left. */
   private long left(int seconds, int percent) {
     now = now.plusSeconds(seconds);
     NodeId node = new NodeId(new UUID(0, 1));
@@ -33,7 +33,7 @@ final class FillingTimesTest {
     assertThat(left(10, 20)).isZero();
     assertThat(left(10, 40)).isEqualTo(60);
     assertThat(left(20, 60)).isEqualTo(40);
-    // It stands still.
+    // The backfill stalls.
     assertThat(left(40, 60)).isEqualTo(80);
     assertThat(left(1, 100)).isZero();
   }

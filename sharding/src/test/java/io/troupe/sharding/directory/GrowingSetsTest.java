@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** How many sets of OSDs there are, while OSDs come and go. */
+/** Tests the number of replica sets as OSDs join and leave. */
 final class GrowingSetsTest {
   private static final DirectoryLimits LIMITS =
       new DirectoryLimits(
@@ -35,7 +35,7 @@ final class GrowingSetsTest {
     return new NodeId(new UUID(0, n));
   }
 
-  /** The first so many OSDs are online for so long. */
+  /** Keeps the given number of OSDs online for the given time. */
   private void run(int osds, long seconds) {
     for (long s = 0; s < seconds; s++) {
       now = now.plusSeconds(1);
@@ -163,7 +163,8 @@ final class GrowingSetsTest {
 
     for (long s = 0; s <= DirectoryCore.WAITS_FOR_MORE.toSeconds(); s += 6) {
       run(5, 1);
-      run(4, 5); // so short that it is never seen offline, so long that its time begins anew
+      // too short for the fifth OSD to be seen offline, but long enough to reset its uptime
+      run(4, 5);
     }
 
     assertThat(state.sets()).hasSize(4);

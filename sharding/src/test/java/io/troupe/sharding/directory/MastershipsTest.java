@@ -37,7 +37,10 @@ final class MastershipsTest {
     return new PartitionId(new VolumeId(new UUID(1, number)), 0);
   }
 
-  /** A second passes: masters report, and do what they are told. Returns what was told. */
+  /**
+   * Simulates one second in which masters report and perform hand-overs, and returns the
+   * hand-overs.
+   */
   private List<Handover> second(Map<NodeId, Long> alone) {
     now = now.plusSeconds(1);
     epoch++;
@@ -85,7 +88,7 @@ final class MastershipsTest {
     }
   }
 
-  /** Who was to take it may lack something that was written just then. */
+  /** The successor may have lacked a recent write. */
   @Test
   void aMasterThatDidNotFollowIsAskedAgainSoon() {
     masters.put(partition(0), node(0));
@@ -132,7 +135,7 @@ final class MastershipsTest {
     }
   }
 
-  /** Its disk may have lost a record of it: until it is started anew it would answer with EIO. */
+  /** The node may have a damaged record, and would return EIO until it restarts. */
   @Test
   void whoLeftAPartitionByItselfDoesNotGetItBackAtOnce() {
     Map<NodeId, Long> alone = Map.of(node(1), 1L, node(2), 1L);

@@ -16,7 +16,10 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What a service registers anew has to reach everybody: a part that is not compared does not. */
+/**
+ * Tests that all components of a service record except load are compared, since a change to an
+ * omitted one would never be published.
+ */
 final class SameServiceTest {
   private static final Set<String> LOAD =
       Set.of("freeBytes", "filesOnlyHere", "stays", "loadMibPerSecond");
@@ -37,7 +40,7 @@ final class SameServiceTest {
           1,
           Optional.empty());
 
-  /** Differs in all. */
+  /** Differs in every component. */
   private static final ServiceRecord OTHER =
       new ServiceRecord(
           new NodeId(new UUID(0, 2)),

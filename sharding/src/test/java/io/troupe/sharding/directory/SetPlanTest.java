@@ -63,7 +63,7 @@ class SetPlanTest {
       set.keepers().members().forEach(m -> hosts.add((m.uuid().getLeastSignificantBits() + 1) / 2));
       assertThat(hosts).hasSize(3);
     }
-    // Rather two on one than none.
+    // Two members on one host are better than no set.
     assertThat(SetPlan.missing(List.of(), 3, osds.subList(0, 3), 1)).hasSize(3);
   }
 
@@ -79,7 +79,7 @@ class SetPlanTest {
 
     List<OsdSet> healed = heal(all, online, node(1)::equals);
 
-    // Not all at a time.
+    // The number of concurrent repairs is limited.
     assertThat(healed).hasSize(2);
     assertThat(healed)
         .allSatisfy(
@@ -113,7 +113,7 @@ class SetPlanTest {
         .containsExactly(3, 2);
   }
 
-  /** Then each of many has little to do with it. */
+  /** With many OSDs, each carries little of the repair load. */
   @Test
   void whereThereAreManyOsdsMoreAreHealedAtATime() {
     List<OsdSet> known = IntStream.range(1, 10).mapToObj(i -> set(i, 1, i + 1, i + 2)).toList();
@@ -121,14 +121,14 @@ class SetPlanTest {
     assertThat(heal(known, osdsWithout(21, 1), node(1)::equals)).hasSize(5);
   }
 
-  /** Nothing can be done for them until somebody is back. */
+  /** Such sets cannot change until a member returns. */
   @Test
   void setsWithoutAMajorityKeepNobodyWaiting() {
     List<ServiceRecord> online = osdsWithout(6, 1);
     OsdSet two = set(1, 1, 2);
     OsdSet other = set(2, 1, 3);
     OsdSet three = set(3, 1, 4, 5);
-    // As an earlier version has left them.
+    // An older release may have left sets in this state.
     List<OsdSet> stuck =
         List.of(
             two.keptBy(two.keepers().wanting(List.of(node(2), node(3)))),
@@ -155,11 +155,11 @@ class SetPlanTest {
     List<ServiceRecord> online = List.of(osd(2, 500), osd(3, 500), osd(4, 10L));
 
     assertThat(heal(all, online, node(1)::equals)).isEmpty();
-    // Rather one that has little room than none, if it has enough.
+    // An OSD that is low on space is still used if the set fits.
     List<ServiceRecord> withLittle = List.of(osd(2, 900), osd(3, 900), osd(4, 90L));
     assertThat(heal(all, withLittle, node(1)::equals)).hasSize(2);
 
-    // Two are to have it, as it was before it was full; then others come.
+    // Two sets chose the OSD before it became full; then another OSD joins.
     List<OsdSet> stuck =
         all.stream()
             .map(s -> s.number() == 3 ? s : s.keptBy(s.keepers().wanting(nodes(2, 3, 4))))
@@ -174,7 +174,7 @@ class SetPlanTest {
                     .containsExactlyInAnyOrderElementsOf(nodes(2, 3, 5)));
   }
 
-  /** Else it would be full, and take nothing of the sets any more that it is in already. */
+  /** The OSD would become full and block writes to its existing sets. */
   @Test
   void nobodyGetsWhatHeHasNoRoomFor() {
     List<OsdSet> all = List.of(set(1, 1, 2, 3), set(2, 1, 2, 4), set(3, 1, 3, 4), set(4, 2, 3, 4));
@@ -187,7 +187,7 @@ class SetPlanTest {
     assertThat(SetPlan.heal(all, left, left, one, set -> 60)).hasSize(2);
     assertThat(SetPlan.move(all, online, one, true, set -> 60)).isPresent();
 
-    // Two that would fit one by one, and only one OSD for both.
+    // Each set would fit alone, but there is only one OSD for both.
     List<OsdSet> two = List.of(set(1, 1, 2, 3), set(2, 1, 2, 3));
     assertThat(SetPlan.heal(two, left, left, one, set -> 60)).hasSize(1);
   }
@@ -209,7 +209,7 @@ class SetPlanTest {
         .satisfies(s -> assertThat(s.keepers().wanted()).contains(node(5)).doesNotContain(node(4)));
   }
 
-  /** Moves places until there is nothing to gain, as the members of sets follow. */
+  /** Plans and completes moves until none improves the placement. */
   private static List<OsdSet> settle(
       List<OsdSet> known, List<ServiceRecord> online, Predicate<NodeId> drains, int atMost) {
     List<OsdSet> all = new ArrayList<>(known);
@@ -221,7 +221,7 @@ class SetPlanTest {
       assertThat(moves).isLessThan(atMost);
       assertThat(moved.get().keepers().isSettled()).isFalse();
       all.removeIf(s -> s.number() == moved.get().number());
-      // While one is under way there is no other.
+      // No second move starts while one is in progress.
       List<OsdSet> underWay = new ArrayList<>(all);
       underWay.add(moved.get());
       assertThat(SetPlan.move(underWay, online, drains, true, set -> 0)).isEmpty();
@@ -242,7 +242,7 @@ class SetPlanTest {
 
     List<OsdSet> drained = settle(more, osds(8), node(2)::equals, 20);
     assertThat(sets(drained, 2)).isZero();
-    // Nobody is there to take its places: it keeps them.
+    // Without a replacement, the draining OSD keeps its replicas.
     List<OsdSet> three = SetPlan.missing(List.of(), 3, osds(3), 1);
     assertThat(SetPlan.move(three, osds(3), node(1)::equals, true, set -> 0)).isEmpty();
   }
@@ -254,7 +254,9 @@ class SetPlanTest {
     assertThat(SetPlan.move(all, osds(9).subList(1, 9), n -> false, true, set -> 0)).isEmpty();
   }
 
-  /** Any machines: it ends, each move is worth it, and no two copies are where one would do. */
+  /**
+   * For any topology, rebalancing terminates and spreads each set over as many hosts as possible.
+   */
   @Property(tries = 300)
   void copiesAreSpreadOverZonesAndHosts(
       @ForAll @IntRange(min = 3, max = 9) int osds,
@@ -280,7 +282,7 @@ class SetPlanTest {
     }
     int members = 2 + random.nextInt(2);
     long differentHosts = all.stream().map(ServiceRecord::host).distinct().count();
-    // Made when there were fewer.
+    // The sets were created when there were fewer OSDs.
     List<OsdSet> known = SetPlan.missing(List.of(), members, all.subList(0, members), osds);
 
     for (OsdSet s : settle(known, all, n -> false, 200)) {

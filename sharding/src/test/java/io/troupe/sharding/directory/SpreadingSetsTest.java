@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Moving and growing together: three OSDs whose three sets fill them to 85 % get three more. */
+/** Tests rebalancing together with set growth: three new OSDs join three that are 85 % full. */
 final class SpreadingSetsTest {
   private static final long CAPACITY_BYTES = 6_000;
   private static final long SET_BYTES = 1_700;
@@ -68,7 +68,7 @@ final class SpreadingSetsTest {
     core.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
   }
 
-  /** The OSDs from first to last are online for so long. */
+  /** Keeps a range of OSDs online for the given time. */
   private void run(int first, int last, int seconds) {
     for (int s = 0; s < seconds; s++) {
       now = now.plusSeconds(1);

@@ -52,7 +52,7 @@ final class ViewHistoryTest {
         state);
   }
 
-  /** Readers hear at any time, of any view that they have, late and twice. */
+  /** Readers request deltas at random times, and also receive late and duplicate ones. */
   @Property(tries = 300)
   void whoIsToldWhatChangedKnowsAll(@ForAll long seed) {
     Random random = new Random(seed);

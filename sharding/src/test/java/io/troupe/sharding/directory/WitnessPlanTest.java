@@ -17,7 +17,10 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** The tens of a node's number are its host. Masters carry each change out within two seconds. */
+/**
+ * Tests witness placement. A node's number divided by ten is its host, and masters complete each
+ * change within two seconds.
+ */
 final class WitnessPlanTest {
   private static final Duration REPLACE_AFTER = Duration.ofSeconds(20);
 

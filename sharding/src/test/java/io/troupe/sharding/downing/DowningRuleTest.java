@@ -30,7 +30,7 @@ final class DowningRuleTest {
         address(self), new DowningRule.Patience(Duration.ofSeconds(10), Duration.ofSeconds(40)));
   }
 
-  /** What a member takes out of what it has seen like this for long enough. */
+  /** The members that a node evicts after seeing this state for ten seconds. */
   private static Set<Address> gone(int self, int directories, Peer... peers) {
     DowningRule rule = rule(self);
     rule.gone(List.of(peers), directories, 0);
@@ -70,7 +70,9 @@ final class DowningRuleTest {
     assertThat(dir.gone(peers, 1, 5 + 40 * SECOND)).containsExactly(address(2));
   }
 
-  /** Its own network is away: the others are well, and would end if it took them out. */
+  /**
+   * The DIR node's own network is down. The others are healthy, and would exit if it evicted them.
+   */
   @Test
   void whoFindsNoWayToMostOthersTakesNobodyOut() {
     Peer[] all = {dir(1, true), peer(2, "b", false), peer(3, "c", false), peer(4, "d", true)};

@@ -33,7 +33,7 @@ final class KnockingDetectorTest {
     return d;
   }
 
-  /** Asked twice, since an answer takes its time. */
+  /** Checks twice, because the first check only starts the probe. */
   private boolean availableAfter(KnockingDetector d, long seconds) {
     now += seconds * SECOND;
     boolean unused = d.isAvailable();

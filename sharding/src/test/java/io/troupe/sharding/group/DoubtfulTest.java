@@ -40,18 +40,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node whose store lost all that it knew of its groups, and that ends again and again. */
+/** Tests a node whose store has lost its group state, across restarts. */
 final class DoubtfulTest {
   private static final Duration LIMIT = Duration.ofSeconds(15);
 
   @TempDir Path dir;
 
-  /** There are no groups in the store, and nobody knows what there was. */
+  /** Creates a store without groups and with a loss of unknown extent. */
   @BeforeEach
   void loseEverything() throws IOException {
     Path directory = dir.resolve("lsm");
     Store.open(directory, StoreOptions.small()).close();
-    Files.write(directory.resolve("LOSSES"), new byte[] {1}); // broken: it may have named anything
+    Files.write(directory.resolve("LOSSES"), new byte[] {1}); // corrupt, so anything may be lost
     assertThat(Repair.run(directory, false, Map.of()).losses()).isNotEmpty();
   }
 

@@ -18,7 +18,7 @@ final class MastersTest {
   private static final List<NodeId> MEMBERS = List.of(A, B);
 
   private final List<GroupId> asked = new ArrayList<>();
-  private long now = Long.MAX_VALUE - 1_000_000; // passes the end of the clock's range
+  private long now = Long.MAX_VALUE - 1_000_000; // overflows during the test
   private final Masters masters = new Masters(() -> now);
 
   @BeforeEach

@@ -35,7 +35,7 @@ final class MemberPlanTest {
     return new MemberPlan.Waiting(member(node), 3);
   }
 
-  /** As A sees it. */
+  /** Plans with A as master. */
   private static MemberPlan next(
       Membership now, List<NodeId> wanted, List<MemberPlan.Waiting> waiting, NodeId... current) {
     Set<MemberId> answer = new HashSet<>(List.of(current).stream().map(GroupSpec::member).toList());
@@ -66,7 +66,7 @@ final class MemberPlanTest {
         .contains(four.without(member(C)));
   }
 
-  /** What only it has would go with it. */
+  /** The departing member may have the only copy of some data. */
   @Test
   void whoKeepsMoreThanTheLogGoesWhenAllWhoStayHaveIt() {
     Membership four = of(A, B, C, D);
@@ -88,7 +88,7 @@ final class MemberPlanTest {
   void nothingIsDoneThatLeavesNoMajorityWhichAnswers() {
     Membership now = of(A, B, C);
 
-    // C is lost: without B there would be two, of which one answers.
+    // C is lost: without B, only one of two voters would respond.
     assertThat(next(now, List.of(A, C), List.of(), B).change()).isEmpty();
     assertThat(next(now, List.of(A, B), List.of(), B).change()).contains(now.without(member(C)));
   }
@@ -106,7 +106,7 @@ final class MemberPlanTest {
     Membership now = of(A, B);
 
     assertThat(next(now, List.of(A, B), List.of(waiting(C)), B).change()).contains(now.again());
-    // That one knows already that it may go.
+    // The newer membership already allows the learner to leave.
     assertThat(next(now.again(), List.of(A, B), List.of(waiting(C)), B).change()).isEmpty();
   }
 

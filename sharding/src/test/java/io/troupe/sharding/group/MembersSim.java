@@ -17,16 +17,16 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * A group whose members change while nodes crash, are cut off and come back, and while messages are
- * lost, late and doubled: leases and logs as they are, in one thread and virtual time. At any time:
- * what was committed is never anything else, at most one may act, and it knows all that was ever
- * acknowledged.
+ * Simulates membership changes with the real leases and logs, in one thread and virtual time. Nodes
+ * crash, are partitioned and return, and messages are lost, delayed and duplicated. It checks that
+ * committed entries never change, that at most one member may act, and that this member has
+ * everything ever acknowledged.
  */
 final class MembersSim {
   private static final int NODES = 6;
   private static final long HOUR = 3_600_000_000L;
 
-  /** Within that a majority has a master, whatever the others do. */
+  /** A healthy majority must have a master within this time, whatever the others do. */
   private static final long SOON = 20;
 
   private static final long SECOND = 1_000_000;
@@ -38,7 +38,7 @@ final class MembersSim {
     }
   }
 
-  /** Where nothing happens there is one; but what was on its way may still bring another. */
+  /** A stable group keeps its master, but messages in flight may still cause an election. */
   private static final int MOST_MASTERS = 3;
 
   final Random random;
@@ -60,15 +60,15 @@ final class MembersSim {
   /** How long nodes are cut off. */
   private final int outage;
 
-  /** The newest change of the application that somebody was told to be done. */
+  /** The highest index acknowledged to the application. */
   private long acknowledged;
 
-  // What the catalog says.
+  // The simulated catalog.
   private int view = 1;
   private List<NodeId> members;
   private List<NodeId> wanted;
 
-  /** What happened, to see that something did. */
+  /** Counters that show whether the simulation made progress. */
   int changes;
 
   int masters;
@@ -126,7 +126,7 @@ final class MembersSim {
     return nodes.get((int) id.uuid().getLeastSignificantBits());
   }
 
-  /** May be lost, late, or come twice. */
+  /** Sends a message, which may be lost, delayed or duplicated. */
   void send(NodeId from, NodeId to, Runnable arrival) {
     if (cutOff.contains(from) || cutOff.contains(to) || (!calm && random.nextInt(20) == 0)) {
       return;
@@ -151,7 +151,7 @@ final class MembersSim {
     }
   }
 
-  /** Until it is looked again whether all is well, which takes longer than a step. */
+  /** Runs several steps, because checking for convergence costs more than one step. */
   private void someSteps() {
     for (int i = 0; i < 20; i++) {
       step();
@@ -165,7 +165,7 @@ final class MembersSim {
     check();
   }
 
-  // ---- what happens to the group
+  // ---- faults and operator actions
 
   private void fault() {
     if (calm) {
@@ -189,7 +189,7 @@ final class MembersSim {
     }
   }
 
-  /** Somebody wants others to keep the group. */
+  /** Randomly changes the desired members. */
   private void want() {
     if (calm || random.nextInt(3) == 0) {
       return;
@@ -208,7 +208,7 @@ final class MembersSim {
     }
   }
 
-  /** Nodes hear what the catalog says: they join, or leave with all that they had. */
+  /** Lets nodes read the catalog, and join or leave accordingly. */
   private void look() {
     for (SimKeeper node : nodes) {
       boolean keeps = members.contains(node.id) || wanted.contains(node.id);
@@ -222,7 +222,7 @@ final class MembersSim {
     }
   }
 
-  /** A master says who keeps the group. */
+  /** Records the membership that a master reports. */
   void reported(Membership committed) {
     if (committed.view() > view) {
       changes += committed.view() - view;
@@ -231,12 +231,12 @@ final class MembersSim {
     }
   }
 
-  /** Now and then somebody wants another master. */
+  /** Occasionally requests a hand-over. */
   boolean isMasterToMove() {
     return !calm && random.nextInt(100) == 0;
   }
 
-  /** Whether only those are away that the others can do without. */
+  /** Whether the only failed nodes are those that the quorum does not need. */
   boolean isCalm() {
     return calm;
   }
@@ -249,12 +249,15 @@ final class MembersSim {
     return wanted;
   }
 
-  /** Members without a vote that are there. */
+  /** The learners that announce themselves. */
   List<MemberPlan.Waiting> waiting() {
     return nodes.stream().flatMap(n -> n.waiting().stream()).toList();
   }
 
-  /** Ticks of a receiver: that of a large partition takes as long as nobody should wait. */
+  /**
+   * The duration of a snapshot transfer in receiver ticks. For a large partition it is too long for
+   * a failover to wait.
+   */
   long copyTakes() {
     return copyTakes;
   }
@@ -273,7 +276,7 @@ final class MembersSim {
     }
   }
 
-  // ---- what has to hold
+  // ---- invariants
 
   void committed(LogEntry entry, MemberId by) {
     int at = (int) entry.index() - 1;
@@ -305,8 +308,8 @@ final class MembersSim {
   }
 
   /**
-   * Faults end for a majority; the others are down, cut off, or have a disk that hangs. One of the
-   * majority has to serve soon all the same, and not the one that would have to copy all first.
+   * Ends the faults for a majority, while the others are down, isolated or have hung disks. A
+   * member of the majority must serve soon, without first copying a snapshot.
    */
   void checkMajority(int staysFor) {
     calm = true;
@@ -325,12 +328,13 @@ final class MembersSim {
       }
       someSteps();
     }
-    // Those who lack much are back, and get a snapshot from it.
+    // Lagging members are back, and get snapshots from the master.
     checkMastersStay(staysFor);
   }
 
   /**
-   * Takes away as many as may be; returns the others, or nobody where they are too few as it is.
+   * Fails as many nodes as the quorum allows. Returns the others, or none if there is no quorum to
+   * begin with.
    */
   private Set<NodeId> there() {
     Set<Membership> memberships = new HashSet<>();
@@ -371,7 +375,9 @@ final class MembersSim {
                     }));
   }
 
-  /** Faults end: soon those who are wanted keep the group, and one of them is master and stays. */
+  /**
+   * Ends all faults, and checks that the group soon has the desired members and a stable master.
+   */
   void healAndCheck(int staysFor) {
     calm = true;
     cutOff.clear();
@@ -389,7 +395,7 @@ final class MembersSim {
   }
 
   private void checkMastersStay(int seconds) {
-    int before = masters - 2 * changes; // each new membership has one, and may take two
+    int before = masters - 2 * changes; // each membership change causes up to two elections
     run(seconds);
     if (masters - 2 * changes > before + MOST_MASTERS) {
       throw new AssertionError("masters change all the time: " + nodes);

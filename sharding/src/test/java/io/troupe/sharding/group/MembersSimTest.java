@@ -9,13 +9,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Who keeps a group changes under faults: {@link Seeds} says how to replay a seed, or run more of
- * them.
+ * Runs membership changes under faults. {@link Seeds} explains how to replay a seed or run more.
  */
 final class MembersSimTest {
   private static final long SEEDS = 4_000;
 
-  /** Most are short; some have a longer history. */
+  /** One in this many seeds gets a long run. */
   private static final int LONG_ONES = 100;
 
   private static final long MUTANTS = 5_000;
@@ -50,7 +49,7 @@ final class MembersSimTest {
   @ParameterizedTest
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   void aRuleThatIsBrokenIsNoticed(SimMutant mutant) {
-    // Few seeds miss that one: the search begins near the first of them.
+    // Few seeds detect this mutant, so the search starts near the first of them.
     long before = mutant == SimMutant.SAME_MEMBER_AGAIN ? 1_810 : 0;
     assertThat(Seeds.anyFails(MUTANTS, seed -> run(before + seed, mutant))).isTrue();
   }

@@ -28,7 +28,7 @@ final class MembershipStepTest {
         .isEqualTo(MembershipStep.NONE);
     assertThat(next(record(0, List.of(SELF), List.of(SELF, OTHER)), Stage.NONE))
         .isEqualTo(MembershipStep.BEGIN_LOG);
-    // Who is to follow waits for that.
+    // The new member waits for the log.
     assertThat(next(record(0, List.of(OTHER), List.of(SELF, OTHER)), Stage.NONE))
         .isEqualTo(MembershipStep.NONE);
     assertThat(next(record(1, List.of(OTHER), List.of(SELF, OTHER)), Stage.NONE))
@@ -75,7 +75,7 @@ final class MembershipStepTest {
         .isEqualTo(MembershipStep.NONE);
     assertThat(MembershipStep.next(Optional.of(three), SELF, Stage.DOUBTFUL, false, true, true))
         .isEqualTo(MembershipStep.JOIN_ANEW);
-    // It ended when it had removed what there was, and before it was a member again.
+    // The node stopped after deleting its state and before rejoining.
     assertThat(MembershipStep.next(Optional.of(three), SELF, Stage.NONE, false, true, false))
         .isEqualTo(MembershipStep.JOIN);
   }

@@ -32,7 +32,7 @@ final class SimKeeper {
   static final Timing TIMING = new Timing(2_000_000, 50_000, 100_000, 3);
   private static final CellId CELL = new CellId("group");
 
-  /** What the participant says to the member goes through the mailboxes of a busy machine. */
+  /** Models the mailbox delay from the lease actor to the member on a busy machine. */
   private static final long MAX_LATE = 100_000;
 
   private static final LogSettings LOG = new LogSettings(100_000, 8);
@@ -48,15 +48,14 @@ final class SimKeeper {
   private final List<LogEntry> log = new ArrayList<>();
   private long promised;
 
-  /** Up to here the log is cut: what others lack of it they get as a snapshot. */
+  /** The log is trimmed up to here; members that need earlier entries get a snapshot. */
   private long base;
 
   private long applied;
 
-  /** By how much its clock is wrong. */
   long wrong;
 
-  /** Its disk takes what it is given, and says nothing. */
+  /** Whether the disk performs writes without completing them. */
   private boolean hanging;
 
   private final ArrayDeque<Long> unanswered = new ArrayDeque<>();
@@ -117,26 +116,26 @@ final class SimKeeper {
     return core == null ? 0 : core.committed();
   }
 
-  // ---- life
+  // ---- lifecycle
 
   void found(List<NodeId> members) {
     self = GroupSpec.member(id);
     first = new Membership(new HashSet<>(members.stream().map(GroupSpec::member).toList()));
   }
 
-  /** Begins with nothing, and with whom to ask. */
+  /** Joins as an empty member that knows which nodes to contact. */
   void join(List<NodeId> known, long incarnation) {
     first = new Membership(0, new HashSet<>(known.stream().map(GroupSpec::member).toList()));
     self = incarnation == 0 ? GroupSpec.member(id) : GroupSpec.joining(id, incarnation);
     take();
   }
 
-  /** Whether nobody can be about to give it a vote. */
+  /** Whether the member cannot be about to become a voter. */
   boolean mayLeave(int view) {
     return core != null && core.newestView() < view;
   }
 
-  /** Empty where it does not say that it is there. */
+  /** The member's learner announcement, if it makes one. */
   java.util.Optional<MemberPlan.Waiting> waiting() {
     return core == null
             || (sim.isMember(id) && core.membershipAt(core.committed()).voters().contains(self))
@@ -182,7 +181,7 @@ final class SimKeeper {
     unanswered.clear();
     lease = newLease();
     heldView = -1;
-    // How far the state was is known from some moment before.
+    // The applied position is not synced, so it may fall back.
     applied = sim.random.nextBoolean() ? applied : base + sim.random.nextLong(applied - base + 1);
   }
 
@@ -255,13 +254,16 @@ final class SimKeeper {
         input(new LogInput.Learner(w.member(), wanted));
       }
     }
-    if (!hanging || !sim.isCalm()) { // else its own vote may be needed from now on, by bad luck
+    if (!hanging || !sim.isCalm()) { // otherwise the quorum might come to depend on this hung node
       plan.change().ifPresent(m -> input(new LogInput.Propose(new LogEntry.Members(m))));
     }
     plan.successor().ifPresent(m -> input(new LogInput.Transfer(m)));
   }
 
-  /** Whether it waits for a successor; not for ever, since that one may have gone. */
+  /**
+   * Whether the master waits for a successor. The wait is limited, since the successor may have
+   * failed.
+   */
   private boolean handsOver(Membership now) {
     if (handingOverSince == 0 && sim.isMasterToMove()) {
       List<MemberId> others = now.voters().stream().filter(v -> !v.equals(self)).toList();
@@ -372,7 +374,7 @@ final class SimKeeper {
     return first;
   }
 
-  // ---- snapshots: the state is the list of entries, and to copy it takes a while
+  // ---- snapshots: the state is the list of entries, and copying it takes time
 
   private static final class Transfer {
     final SimKeeper from;
@@ -390,9 +392,10 @@ final class SimKeeper {
     }
   }
 
-  /** What follows this entry is needed by who gets a snapshot of that node. */
+  /** The index after which the sender must retain entries for this node's snapshot. */
   long holdsOf(SimKeeper from) {
-    // And for a moment afterwards, until it has asked for the rest, though it may be offered more.
+    // Retain them briefly after the installation, until this node has requested them, even if it is
+    // offered another snapshot.
     Transfer last = sim.now() < installedAt + 2_000_000 ? installed : null;
     return Math.min(holdsOf(from, last), holdsOf(from, transfer));
   }
@@ -401,7 +404,7 @@ final class SimKeeper {
     return t == null || t.from != from ? Long.MAX_VALUE : t.state.size();
   }
 
-  /** Cuts what is applied, but for a little. */
+  /** Trims all but a few applied entries. */
   private void compact() {
     if (core == null || applied - 10 - base <= 20) {
       return;
@@ -420,7 +423,7 @@ final class SimKeeper {
     }
   }
 
-  /** Called at each tick: another part has come, unless the source is gone. */
+  /** Receives one snapshot chunk per tick, unless the sender is unreachable. */
   private void receive() {
     Transfer t = transfer;
     ReplicatedLog c = core;
@@ -458,7 +461,7 @@ final class SimKeeper {
     input(new LogInput.SnapshotInstalled(end, t.membership));
   }
 
-  /** Whether it has what others have cut off their logs. */
+  /** Whether this log contains the position up to which others have trimmed. */
   boolean isComplete(Position cut) {
     return log.size() >= cut.index() && positionAt(cut.index()).equals(cut);
   }
@@ -467,7 +470,7 @@ final class SimKeeper {
     return positionAt(base);
   }
 
-  /** Those that may count: from the newest that is known to be committed on. */
+  /** The memberships that may be in effect: the last committed one and all later ones. */
   Set<Membership> memberships() {
     Set<Membership> found = new HashSet<>();
     ReplicatedLog c = core;
@@ -511,7 +514,9 @@ final class SimKeeper {
 
   // ---- the lease
 
-  /** In their order, and late: the member may have given up by then what it is told of. */
+  /**
+   * Delivers lease events in order but delayed, so the member may have released the lease by then.
+   */
   private void tell(LeaseEvent event) {
     long asked = heldView;
     later(() -> heard(asked, event));

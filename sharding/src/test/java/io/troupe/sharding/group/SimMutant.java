@@ -1,14 +1,12 @@
 package io.troupe.sharding.group;
 
-/** Rules that the members of a group may break in the simulation, to see that it is noticed. */
+/** Deliberate protocol bugs that the membership simulation must detect. */
 enum SimMutant {
   NONE,
-  /** A membership counts for leases as soon as it is in a log. */
+  /** An uncommitted membership is used as the lease view. */
   UNCOMMITTED_VIEWS,
-  /** A node that has left and comes back takes itself for the member that it was. */
+  /** A node that rejoins reuses its old member id. */
   SAME_MEMBER_AGAIN,
-  /**
-   * Who cannot get the lease finds out what is committed without asking whether there is a master.
-   */
+  /** A member that cannot get the lease skips the pre-vote. */
   DEPOSES_MASTERS
 }

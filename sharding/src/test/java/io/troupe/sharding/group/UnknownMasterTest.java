@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Who asks a partition that several MRCs keep, and does not know which of them serves. */
+/** Tests requests to a replicated partition whose master is unknown. */
 final class UnknownMasterTest {
   private static final NodeId SELF = new NodeId(new UUID(0, 1));
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(9, 9)), 0);

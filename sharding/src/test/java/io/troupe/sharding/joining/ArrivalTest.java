@@ -34,7 +34,7 @@ final class ArrivalTest {
         0);
   }
 
-  /** Where it may begin it says so and asks the others again, who are as they were. */
+  /** Returns the next action. After an announcement it repeats the same probe results first. */
   private static Next after(Arrival arrival, long now, Map<String, Found> others) {
     others.forEach(arrival::found);
     Next next = arrival.next(now);
@@ -66,7 +66,7 @@ final class ArrivalTest {
     assertThat(arrival(List.of("a:1"), List.of()).next(0)).isEqualTo(new Next.Begin());
   }
 
-  /** A node that was alone is started at another port, since a program that is no node has its. */
+  /** A single node restarts on another port, because a foreign program has taken its old one. */
   @Test
   void waitsForNobodyAtAFormerAddressWhoIsNoNode() {
     Arrival a = arrival(List.of(), List.of("a:2"), "a:2");
@@ -77,7 +77,7 @@ final class ArrivalTest {
     assertThat(after(a, 4 * SECOND, others)).isEqualTo(new Next.Begin());
   }
 
-  /** Who starts it again gives it half a minute, less than it looks for a cluster. */
+  /** The launcher allows half a minute, which is less than the rejoin timeout. */
   @Test
   void looksNoLongerThanTheFirstTimeWhereItWasAlone() {
     Map<String, Found> others = Map.of("b:1", new Found.NoWay(), "a:2", new Found.Nobody());
@@ -195,7 +195,7 @@ final class ArrivalTest {
     a.found("b:1", member(2, OURS, resident(2, "b:1"), resident(3, "c:1")));
     assertThat(a.next(100 * SECOND)).isInstanceOf(Next.Join.class);
 
-    // Another member is there, whom nobody has reached yet.
+    // Another member exists but has not replied yet.
     a.found("b:1", new Found.Nobody());
     a.found("c:1", new Found.Silence());
     assertThat(a.next(101 * SECOND)).isInstanceOf(Next.Look.class);
@@ -224,7 +224,7 @@ final class ArrivalTest {
     assertThat(low.next(0)).isInstanceOf(Next.Look.class);
   }
 
-  /** Each answers the other's questions at any time, by what it has decided until then. */
+  /** Probes interleave randomly, and each returns the peer's current stage. */
   @Test
   void neverDoTwoBegin() {
     Seeds.each(
@@ -240,7 +240,7 @@ final class ArrivalTest {
               continue;
             }
             Arrival a = nodes.get(name);
-            if (a == null) { // started now; until then nobody listens there
+            if (a == null) { // the node starts now; its port was closed before
               int number = names.indexOf(name) + 1;
               List<String> others = names.stream().filter(n -> !n.equals(name)).toList();
               nodes.put(

@@ -47,7 +47,7 @@ class ExchangeTest {
     return new Exchange(channel, Wire::plain, MAX, "test", message -> {}, ended, blocking);
   }
 
-  /** As a process that stands still, or whose packets are lost. */
+  /** The peer behaves like a hung process, or one whose packets are lost. */
   @Test
   void isOverAsSoonAsTheOtherEndIsGivenUp() throws Exception {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();

@@ -29,7 +29,7 @@ class LinksTest {
 
   private final List<Node> nodes = new ArrayList<>();
 
-  /** One end, with what has arrived there. */
+  /** A node with the messages that it has received. */
   private final class Node {
     final NodeId id = new NodeId(new UUID(0, nodes.size()));
     final BlockingQueue<byte[]> arrived = new LinkedBlockingQueue<>();
@@ -54,7 +54,7 @@ class LinksTest {
       assertThat(to.take()).isEqualTo(message);
     }
 
-    /** Tries until there is a link that takes it. */
+    /** Retries until a link accepts the message. */
     void send(Node to, byte[] message) {
       until(() -> links.send(to.id, true, () -> message));
     }
@@ -107,7 +107,7 @@ class LinksTest {
     Node b = new Node();
     a.sendFirst(b, new byte[] {1});
     b.links.close();
-    until(() -> !a.links.send(b.id, true, () -> new byte[1])); // the connection's end is on its way
+    until(() -> !a.links.send(b.id, true, () -> new byte[1])); // the close takes a moment to arrive
     assertThat(a.invited).hasSize(1);
   }
 
@@ -127,7 +127,7 @@ class LinksTest {
     assertThat(b.arrived).isEmpty();
   }
 
-  /** Closed in order or, where something was not read, with a reset. */
+  /** Whether the peer closed the socket, gracefully or, with unread data, by a reset. */
   private static boolean readEnd(Socket socket) {
     try {
       return socket.getInputStream().read() < 0;

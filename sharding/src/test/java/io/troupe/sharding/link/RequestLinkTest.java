@@ -41,7 +41,7 @@ class RequestLinkTest {
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final NodeId NODE = new NodeId(new UUID(0, 1));
 
-  /** What came, to be answered whenever the test likes. */
+  /** A received request, which the test answers when it chooses. */
   private record Asked(byte[] request, Duration limit, Consumer<byte[]> answer) {}
 
   private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
@@ -144,7 +144,7 @@ class RequestLinkTest {
     }
   }
 
-  /** Which is no reason to hang up: others wait for theirs. */
+  /** The connection stays open, since other requests wait for their replies. */
   @Test
   void anAnswerThatIsTooLongIsNotSent() throws Exception {
     try (RequestLink link = connect(NODE)) {
@@ -177,7 +177,7 @@ class RequestLinkTest {
     }
   }
 
-  /** A node that was started anew may have the port that another one had before. */
+  /** A restarted node may have another node's former port. */
   @Test
   void isNotForWhoMeansAnotherNode() {
     assertThatThrownBy(() -> connect(new NodeId(new UUID(0, 2))))
@@ -197,10 +197,11 @@ class RequestLinkTest {
                 MAX,
                 (request, limit, answer) -> {
                   if (request[0] == slow[0]) {
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20)); // as a disk may take
+                    // simulates disk latency
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
                   }
                   boolean here = CarryingThread.takeLast(() -> {}, () -> {});
-                  assertThat(here).isFalse(); // others may come at any time
+                  assertThat(here).isFalse(); // further requests may arrive at any time
                   boolean carried = CarryingThread.take(() -> {}, Runnable::run);
                   answer.accept(new byte[] {(byte) (carried ? 1 : 0)});
                 });

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 class WayTest {
   private static final long SECRET = 7;
-  private static final long BEGIN = Long.MAX_VALUE - Way.SILENCE; // the clock may pass the end
+  // the clock overflows during the test
+  private static final long BEGIN = Long.MAX_VALUE - Way.SILENCE;
 
   private Listener other;
   private LinkWriter link;
@@ -61,7 +62,7 @@ class WayTest {
     assertThat(ask(BEGIN + Way.AGAIN + 1)).isEqualTo(Choice.LINK);
   }
 
-  /** Repeats a question each second. */
+  /** Repeats an unanswered request every second. */
   private List<Choice> askUnheard(int seconds) {
     List<Choice> choices = new ArrayList<>();
     for (int i = 0; i < seconds; i++) {

@@ -28,15 +28,15 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 
 /**
- * Clients append to one file while its OSDs die and come back: who is alone loses nothing, and of
- * several each one has its lines, or is told by a flush.
+ * Clients append to one file while its OSDs crash and restart. A single client loses nothing. With
+ * several clients, each keeps its lines or gets an error from a flush.
  */
 final class AppendAgainSimTest {
   private static final ActorRef<SessionEvent> SESSION = TestInbox.<SessionEvent>create().getRef();
   private static final int APPENDS = 60;
   private static final int TROUBLES = 8;
 
-  /** Some 10 s on two cores; {@code -Dseeds=} has more. */
+  /** About 10 s on two cores; {@code -Dseeds=} runs more. */
   private static final long SEEDS = 300;
 
   /** An append that succeeded. */
@@ -53,7 +53,7 @@ final class AppendAgainSimTest {
     int troubles;
     boolean isFlushed;
 
-    /** A truncate that has failed may still be carried out, whatever was written since. */
+    /** A failed truncate may still take effect, even after later writes. */
     boolean isToBeCut;
 
     Run(long seed, int clientCount, String ruleLeftOut) throws IOException {
@@ -136,7 +136,7 @@ final class AppendAgainSimTest {
     }
 
     /**
-     * Others fail since nobody answers in time: what had succeeded before is there all the same.
+     * Records reported losses. Other failures are timeouts, which do not affect earlier appends.
      */
     private void hear(int client, Result<?> r) {
       isFlushed = r instanceof Result.Ok<?>;

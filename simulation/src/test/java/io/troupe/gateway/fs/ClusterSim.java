@@ -59,7 +59,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   private static final Duration LIMIT = Duration.ofMinutes(30);
 
   /**
-   * What a run has done. Two runs of one seed have equal results.
+   * The statistics of a run. Two runs of one seed have equal results.
    *
    * @param moments counts all events and calls
    */

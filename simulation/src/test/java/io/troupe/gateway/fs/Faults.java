@@ -7,24 +7,25 @@ import io.troupe.simulation.SimEvents;
 import java.util.List;
 
 /**
- * Injects the faults of a {@link ClusterSim}, alone and several at the same instant, and tells the
- * {@link Promises} what each may cost. Most follow closely on a call, when its data is unsynced.
+ * Injects the faults of a {@link ClusterSim}, alone and several at the same instant, and records in
+ * {@link Promises} which data each may lose. Most follow closely on a call, when its data is
+ * unsynced.
  */
 final class Faults {
   private static final int MAX_FAULTS = 8;
 
-  /** Longer than a delegation's term, and shorter than a session's time-out. */
+  /** Longer than a delegation lease, and shorter than a session's timeout. */
   private static final int MAX_OUTAGE_MILLIS = 6_000;
 
-  /** Longer than the time-outs of calls. Only servers are away for so long. */
+  /** Longer than the timeouts of calls. Only servers have outages this long. */
   private static final int LONG_OUTAGE_MILLIS = 90_000;
 
-  /** What can go wrong. */
+  /** The kinds of fault. */
   enum Kind {
     KILL_MOUNT,
     MOUNT_LOSES_POWER,
     CUT_OFF_MOUNT,
-    /** Its process stands still, as under SIGSTOP or heavy swapping. */
+    /** The mount's process hangs, as under SIGSTOP or heavy swapping. */
     PAUSE_MOUNT,
     STALL_KERNEL,
     KILL_OSD,

@@ -29,12 +29,12 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Two clients with one file on three OSDs, all of them what the product runs, one step at a time on
- * one thread. They write, truncate, read and flush, while messages get lost, OSDs lose power, end,
- * fail, are full or stand still, and the MRC forgets. The seed decides what of all that happens.
+ * Simulates two real clients with one file on three real OSDs, one step at a time on one thread.
+ * The clients write, truncate, read and flush, while messages are lost, OSDs lose power, stop,
+ * fail, fill up or hang, and the MRC loses state. The seed decides which faults occur.
  *
- * <p>Some or all of the OSDs may be sets of three. Then masters die and other members serve, and
- * members are cut off, lose their disks or are exchanged.
+ * <p>Some or all of the OSDs may be replica sets of three. Their masters fail over, and their
+ * members are partitioned, lose their disks or are replaced.
  */
 final class FlushSim {
   private static final ActorRef<SessionEvent> SESSION = TestInbox.<SessionEvent>create().getRef();
@@ -44,7 +44,7 @@ final class FlushSim {
   private static final int BRIEF_TROUBLES = 30;
   private static final long STUCK_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** Longer than clients are patient: no call meets the ends of two masters. */
+  /** Longer than the clients' timeout, so that no call sees two failovers. */
   private static final long BETWEEN_LOSSES_NANOS = Duration.ofSeconds(40).toNanos();
 
   private static final int OBJECT = SimCluster.STRIPING.objectSizeBytes();
@@ -61,12 +61,12 @@ final class FlushSim {
   private final boolean keeps;
   private final long memory;
 
-  /** Of the OSDs, the first ones. */
+  /** The OSDs that are replica sets; they come first in the stripe. */
   final List<SimSet> sets = new ArrayList<>();
 
   /**
-   * Nothing is wrong but that members of sets are lost, and clients keep what they write: no call
-   * may fail. Time passes only when all wait, so that no deadline is missed by chance.
+   * The only faults are losses of set members, and clients replay writes, so no call may fail. Time
+   * advances only when everything waits, so that no deadline is missed by chance.
    */
   final boolean isCalm;
 
@@ -77,13 +77,13 @@ final class FlushSim {
   private int underWay;
   private long changedAtNanos;
 
-  /** It is cheap: fewer changes and troubles, and fewer flushes while changes are stuck. */
+  /** Selects a cheap run: fewer changes and faults, and fewer flushes while changes are stuck. */
   boolean isBrief;
 
-  /** The processes of OSDs end in order, too. */
+  /** Whether OSDs also restart cleanly. */
   boolean stops;
 
-  /** Time passes for OSDs until nobody is taken back who has lost something. */
+  /** Whether OSD clocks jump ahead so far that replays are refused. */
   boolean isLate;
 
   /** Flushes that succeeded. */
@@ -92,11 +92,11 @@ final class FlushSim {
   int steps;
 
   /**
-   * Makes one.
+   * Creates a simulation.
    *
-   * @param keeps clients write again what OSDs have lost
-   * @param ofOsds a rule of theirs that is left out, or nothing
-   * @param setCount so many of them are sets
+   * @param keeps whether clients replay the writes that OSDs have lost
+   * @param ofOsds the name of an OSD rule to disable, or an empty string
+   * @param setCount the number of OSDs that are replica sets
    */
   FlushSim(long seed, Rules rules, boolean keeps, String ofOsds, int setCount) throws IOException {
     sim = new SimTimer(seed);
@@ -116,7 +116,7 @@ final class FlushSim {
             ? MetadataDurability.INTERVAL
             : MetadataDurability.ALWAYS;
     cluster.isShared = sim.random.nextInt(3) > 0;
-    boolean isShort = keeps && seed % 8 == 0; // of memory: some is lost all the same, and told
+    boolean isShort = keeps && seed % 8 == 0; // some writes are then lost, and reported
     this.keeps = keeps && !isShort && cluster.durability == MetadataDurability.ALWAYS;
     this.memory = isShort ? 32 << 10 : this.keeps ? 1 << 20 : 0;
     for (int i = 0; i < (cluster.isShared ? 2 : 1); i++) {
@@ -164,7 +164,7 @@ final class FlushSim {
           });
     }
 
-    /** One after the other. */
+    /** Issues changes one after the other. */
     void change() {
       if (areAllChangesBegun()) {
         return;
@@ -178,7 +178,7 @@ final class FlushSim {
             r -> {
               if (r instanceof Result.Ok<?>) {
                 ledger.ended(c, true);
-              } // else whoever opens the file next may finish it
+              } // a failed truncate may still be completed by the next open
               sim.soon(this::change);
             });
         return;
@@ -200,7 +200,7 @@ final class FlushSim {
           });
     }
 
-    /** What others have written behind the end, and told no MRC, may stay. */
+    /** Data that other clients wrote beyond the size at the MRC may survive the punch. */
     private void punch(int from, int to) {
       int certain = Math.clamp(cluster.size / Ledger.UNIT, from, to);
       Ledger.Change c = ledger.punch(number, from, certain);
@@ -217,7 +217,7 @@ final class FlushSim {
 
     void flush() {
       long begun = ledger.tick();
-      // Where closes leave it to OSDs to sync, a flush of theirs promises nothing for good.
+      // If closes sync in the background, their flush promises no durability.
       boolean closes = sim.random.nextInt(3) == 0;
       boolean lasts = !closes || cluster.durability == MetadataDurability.ALWAYS;
       await(
@@ -235,7 +235,7 @@ final class FlushSim {
           });
     }
 
-    /** Whether something is lost. */
+    /** Records a result that reports lost writes. */
     void hear(Result<?> r) {
       if (r instanceof Result.Failed<?> f && f.detail().contains("lost writes")) {
         assertThat(keeps && !faults && !isLate).as(f.detail()).isFalse();
@@ -261,7 +261,7 @@ final class FlushSim {
     }
   }
 
-  /** What has no end by itself leaves room for what has to wait. */
+  /** Delays an endless loop, so that simulated time can advance for the waiting calls. */
   private void inAWhile(Runnable action) {
     boolean isIdle = isBrief && sim.nanos() - changedAtNanos > STUCK_NANOS;
     sim.after(Duration.ofMillis(sim.random.nextInt(isIdle ? 3_000 : 200)), action);
@@ -280,7 +280,7 @@ final class FlushSim {
     }
   }
 
-  /** Whatever fails does so with EIO, or since a disk is full. */
+  /** Runs a continuation, and checks that a failure is EIO or ENOSPC. */
   private <T> void await(CompletionStage<Result<T>> stage, Consumer<Result<T>> then) {
     underWay++;
     if (isCalm && sim.random.nextInt(3) == 0) {
@@ -301,12 +301,12 @@ final class FlushSim {
                 }
                 then.accept(result);
               } catch (RuntimeException | AssertionError e) {
-                failures.add(e); // nobody looks at what a stage throws
+                failures.add(e); // the stage would swallow the exception
               }
             });
   }
 
-  // ---- what befalls the cluster
+  // ---- faults
 
   private void befall() {
     if (areAllChangesBegun() || ++troubles > (isBrief ? BRIEF_TROUBLES : TROUBLES)) {
@@ -322,7 +322,7 @@ final class FlushSim {
       } else {
         osd.kill();
       }
-      // To read gives a new master what it lacks, which clients are to find missing, too.
+      // A read repairs a new master, so check rarely: clients must also find data missing.
       if (sets.isEmpty() || sim.random.nextInt(4) == 0) {
         checkContent(false);
       }
@@ -351,7 +351,7 @@ final class FlushSim {
     sim.after(Duration.ofMillis(sim.random.nextInt(100)), this::befall);
   }
 
-  /** A set more often than another one. */
+  /** Picks an OSD, preferring replica sets. */
   private SimOsd anyOsd() {
     boolean isSet = !sets.isEmpty() && (isCalm || sim.random.nextBoolean());
     return cluster.real.get(sim.random.nextInt(isSet ? sets.size() : cluster.real.size()));
@@ -366,7 +366,7 @@ final class FlushSim {
     }
   }
 
-  /** While a call is under way. */
+  /** Fails a member of a set while a call is in flight. */
   private void befallCalmly() {
     if (areAllChangesBegun()) {
       return;
@@ -384,7 +384,7 @@ final class FlushSim {
     sim.soon(count == 0 ? action : () -> inSomeSteps(count - 1, action));
   }
 
-  /** On the OSDs, whatever the clients believe. */
+  /** Checks the data on the OSDs, bypassing the clients. */
   private void checkContent(boolean all) {
     long now = ledger.tick();
     for (int object = 0; object * OBJECT < Ledger.UNITS * Ledger.UNIT; object++) {
@@ -458,7 +458,7 @@ final class FlushSim {
     checkContent(true);
   }
 
-  /** The last unit of the file was written, or cut to. */
+  /** Checks that a write or a truncate explains the file's last unit. */
   private void checkEnd() {
     long last = cluster.size - Ledger.UNIT;
     if (last >= 0) {
@@ -468,7 +468,7 @@ final class FlushSim {
     }
   }
 
-  /** Everything comes to its end. */
+  /** Runs until no event is left, and checks that all calls have returned. */
   private void settle() {
     for (int most = steps + 200_000; sim.step(); steps++) {
       if (steps >= most) {

@@ -15,11 +15,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What clients may rely on after a flush, with many seeds of {@link FlushSim}: over OSDs with one
- * copy, and over sets.
+ * Checks the guarantees of a flush with many seeds of {@link FlushSim}, on single OSDs and on
+ * replica sets.
  */
 final class FlushSimTest {
-  /** 10,000 together; {@code -Dseeds=} has another number for each. */
+  /** 10,000 in total; {@code -Dseeds=} overrides each count. */
   private static final long SEEDS_OF_ONE_COPY = 7_000;
 
   private static final long SEEDS_OF_SETS = 3_000;
@@ -89,8 +89,8 @@ final class FlushSimTest {
   }
 
   /**
-   * With the seed where the search begins. Not the two about what closes leave to OSDs to sync: a
-   * set has that on a majority when it answers.
+   * Each row has the first seed to try. The two rules about background syncs are omitted, because a
+   * set has the data on a majority when it replies.
    */
   @ParameterizedTest
   @CsvSource({
@@ -124,7 +124,7 @@ final class FlushSimTest {
     return new FlushSim(seed, Rules.without(rule), rule == Rules.Rule.SYNC_REWRITES, "", sets);
   }
 
-  /** Those of {@code osd.replica.Ranks}. */
+  /** Disables the rules by which an OSD keeps a replay from overwriting newer data. */
   @ParameterizedTest
   @ValueSource(strings = {"KEEP_NEWER", "FIRST_TIME_COUNTS", "KEEP_CUTS"})
   void oldBytesComeOverNewerOnesWhereAnOsdLeavesARuleOut(String rule) {
@@ -147,7 +147,7 @@ final class FlushSimTest {
         .isTrue();
   }
 
-  /** One seed in some hundred or thousand misses a rule: the search begins there. */
+  /** Returns the first seed to try, since only one in hundreds or thousands detects the fault. */
   private static long knownToFail(Rules.Rule rule) {
     return switch (rule) {
       case COMPARE_INCARNATIONS -> 9;

@@ -8,14 +8,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * What several clients asked of a file and were told, and what it may look like accordingly: a byte
- * may come from any write or truncate that is not known to be older than one that stays.
+ * Records the operations of several clients on a file, and checks observed contents against them. A
+ * byte may come from any write or truncate that is not known to be older than one that must be
+ * visible.
  */
 final class Ledger {
   static final int UNIT = 512;
   static final int UNITS = 80;
 
-  /** Who looks at OSDs, whatever clients know. */
+  /** The reader id for direct inspection of the OSDs. */
   static final int NOBODY = -1;
 
   private final List<Change> changes = new ArrayList<>();
@@ -30,7 +31,7 @@ final class Ledger {
     this(new AtomicLong()::incrementAndGet, true);
   }
 
-  /** Makes one whose moments come from a clock that other files share. */
+  /** Creates a checker with a logical clock that other files share. */
   Ledger(LongSupplier clock, boolean keepsWrites) {
     this.clock = clock;
     this.keepsWrites = keepsWrites;
@@ -47,15 +48,15 @@ final class Ledger {
     long ended = Long.MAX_VALUE;
     boolean succeeded;
 
-    /** The file was to reach as far as that, even if somebody was told later that it is lost. */
+    /** Whether the change may determine the size, even if it was later reported lost. */
     boolean counts = true;
 
-    /** An OSD has lost what was not synced since it was begun. */
+    /** Whether an OSD has lost unsynced data since the change began. */
     boolean atRisk;
 
     /**
-     * When somebody was told that it is there for good. Who began to read before may have found it
-     * lost, and not written again yet.
+     * When the change was confirmed as durable. An earlier read may have found it lost and not yet
+     * replayed.
      */
     long durableAt = Long.MAX_VALUE;
 
@@ -65,7 +66,7 @@ final class Ledger {
     /** When its handle was closed. From then on an fsync by any client covers it. */
     long closedAt = Long.MAX_VALUE;
 
-    /** The process that accepted it has died, so no fsync can tell whether it was lost. */
+    /** The process that accepted the change has died, so no fsync can detect its loss. */
     boolean isOrphaned;
 
     /** The MRC may have lost its size, which a client notices only while the file stays open. */
@@ -97,7 +98,7 @@ final class Ledger {
       return staysSince(time, NOBODY);
     }
 
-    /** Who writes again what an OSD has lost sees it in between, too. */
+    /** A client that replays lost writes must see its own changes even before they are durable. */
     boolean staysSince(long time, int reader) {
       boolean isSeen = client == reader ? keepsWrites || !atRisk : visibleAt < time && !atRisk;
       return succeeded && ended < time && (durableAt < time || isSeen);
@@ -156,7 +157,7 @@ final class Ledger {
     c.durableAt = Math.min(c.durableAt, now);
   }
 
-  /** An OSD has forgotten what it had not synced. */
+  /** Records that an OSD has lost its unsynced data. */
   void lost() {
     changes.forEach(c -> c.atRisk = true);
   }
@@ -176,7 +177,7 @@ final class Ledger {
     return changes.stream().allMatch(c -> c.isDurable() || (!c.atRisk && c.visibleAt <= now));
   }
 
-  /** The MRC has lost what it had not synced. */
+  /** Records that the MRC has lost its unsynced changes. */
   void rolledBack() {
     lost();
     changes.forEach(c -> c.isRolledBack = true);
@@ -191,19 +192,19 @@ final class Ledger {
     }
   }
 
-  /** Nobody has lost anything that he was not told of. */
+  /** Records that every lost change has been replayed or reported. */
   void madeUp() {
     changes.forEach(c -> c.atRisk = false);
   }
 
-  /** A client was told that it has lost something: what is at risk it does not rely on any more. */
+  /** Records that a client got a loss error, and no longer relies on its changes at risk. */
   void toldLost(int client) {
     for (Change c : changes) {
       c.succeeded &= c.isDurable() || !c.atRisk || c.client != client;
     }
   }
 
-  /** All that a client had been told before that time is there for good. */
+  /** Marks the changes that were acknowledged to a client before that time as durable. */
   void synced(int client, long before) {
     for (Change c : changes) {
       if (c.client == client && c.succeeded && c.ended < before && c.isTracked()) {
@@ -213,22 +214,22 @@ final class Ledger {
   }
 
   /**
-   * What was read, at some moment since that time, is what may be there.
+   * Checks a value that was read at some moment since that time.
    *
-   * @param value one for all bytes of the unit
+   * @param value the value of all bytes of the unit
    */
   void check(int unit, byte value, long since) {
     check(unit, value, since, NOBODY);
   }
 
   /**
-   * The same.
+   * Checks a value that a particular client has read.
    *
-   * @param reader who keeps what he has written; or nobody
+   * @param reader a client that retains its writes, or {@link #NOBODY}
    */
   void check(int unit, byte value, long since, int reader) {
-    long lastStaying = 0; // when it was begun
-    long lastWithValue = 0; // when it ended; zeros were there from the beginning
+    long lastStaying = 0; // its start time
+    long lastWithValue = 0; // its end time; the file starts as zeros
     boolean isKnown = value == 0;
     for (Change c : changes) {
       if (c.covers(unit)) {
@@ -257,8 +258,8 @@ final class Ledger {
   /**
    * Checks a size that a client has seen at some moment since that time.
    *
-   * @param atLeast the file had at least so many bytes
-   * @param atMost and at most so many
+   * @param atLeast the lower bound of the observed size, in bytes
+   * @param atMost its upper bound
    */
   void checkSizeSeen(long atLeast, long atMost, long since, int reader) {
     long least = 0;
@@ -289,7 +290,7 @@ final class Ledger {
     }
   }
 
-  /** The file reaches no further than somebody has written, and not behind a truncate. */
+  /** Checks that the size exceeds neither the writes nor a later truncate. */
   void checkNothingBehind(long size) {
     long most = 0;
     for (Change c : changes) {
@@ -320,9 +321,9 @@ final class Ledger {
     }
   }
 
-  /** The file reaches as far as somebody was told for good. */
+  /** Checks that the size covers all writes that were confirmed as durable. */
   void checkSize(long size) {
-    long lastCut = 0; // when it ended
+    long lastCut = 0; // its end time
     for (Change c : changes) {
       if (c.truncate) {
         lastCut = Math.max(lastCut, c.ended);

@@ -14,10 +14,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What the programs of a {@link ClusterSim} have been promised, and which faults release the
- * product from which promise. A fault puts unsynced changes <em>at risk</em>: reads may miss them.
- * An fsync that succeeds afterwards makes them binding again, so it has to fail if they are lost.
- * No fault releases a change that an fsync has covered. See {@code docs/limits.md}.
+ * Tracks the guarantees that the programs of a {@link ClusterSim} have received, and which faults
+ * waive them. A fault puts unsynced changes <em>at risk</em>: reads may miss them. An fsync that
+ * succeeds afterwards makes them binding again, so it has to fail if they are lost. No fault waives
+ * a change that an fsync has covered. See {@code docs/limits.md}.
  */
 final class Promises {
   final SharedHistory names;
@@ -28,7 +28,7 @@ final class Promises {
   /** The creation of each small file, in the order of their names. */
   final List<SmallFile> smallFiles = new ArrayList<>();
 
-  /** Files whose attributes may lack synced appends. Reads must return those all the same. */
+  /** Files whose attributes may lack synced appends. Reads must still return those appends. */
   final Set<Long> mayShowOldSize = new HashSet<>();
 
   private final SimEvents events;
@@ -119,13 +119,16 @@ final class Promises {
     all().forEach(Ledger::rolledBack);
   }
 
-  /** The mount's term has expired: others may miss its writes, but not its metadata changes. */
+  /**
+   * The mount's delegation lease has expired: others may miss its writes, but not its metadata
+   * changes.
+   */
   void givenUp(SimMount mount) {
     mayLoseOpens = true;
     contents.values().forEach(ledger -> ledger.lostBy(mount.number));
   }
 
-  /** The mount has lost its claims, and with them its backlog. */
+  /** The mount has lost its exclusive delegations, and with them its backlog. */
   void evicted(SimMount mount) {
     mayLoseOpens = true;
     if (mount.hasBacklog()) {
@@ -152,7 +155,7 @@ final class Promises {
     }
   }
 
-  /** A disk refuses writes, or a server stays away: buffered writes may fail from now on. */
+  /** A disk refuses writes, or a server has a long outage: buffered writes may fail from now on. */
   void writesMayFail() {
     mayWritesFail = true;
     osdLostData();

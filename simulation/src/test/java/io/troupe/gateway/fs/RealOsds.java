@@ -31,9 +31,8 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The simulated cluster with the real cores of OSDs. As over a network, what is asked may be lost,
- * or its answer; what its client has given up is not begun any more (see {@code
- * actors.stream.Rules}).
+ * The simulated cluster with real OSD cores. As on a network, a request or its reply may be lost.
+ * As in an object stream, an OSD starts no request that its client has abandoned.
  */
 final class RealOsds extends SimCluster {
   private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
@@ -43,19 +42,18 @@ final class RealOsds extends SimCluster {
 
   final List<SimOsd> real = new ArrayList<>();
 
-  /** Of a hundred messages, so many take long. */
+  /** The percentage of messages that are slow. */
   int slowPercent;
 
   /** Some answers are lost together with their connection, which is noticed soon. */
   boolean losesConnections;
 
-  /** Nobody answers who asks it. */
   boolean isMrcAway;
 
   /**
-   * Makes one.
+   * Creates the cluster.
    *
-   * @param sets so many of the file's OSDs are sets of three: the first ones
+   * @param sets how many of the file's first OSDs are replica sets of three
    */
   RealOsds(SimTimer sim, int sets, Runnable lost, String ruleLeftOut) throws IOException {
     super(sim);
@@ -97,7 +95,7 @@ final class RealOsds extends SimCluster {
     return answer;
   }
 
-  /** Where a set is between two masters the MRC has the client ask again for its truncate. */
+  /** During a set's failover, the MRC makes the client retry its truncate. */
   @Override
   public <T> CompletionStage<Result<T>> askFile(
       FileId file, Function<ActorRef<Result<T>>, FileCommand> command) {
@@ -114,7 +112,7 @@ final class RealOsds extends SimCluster {
     return real.get(xlocs.first().osds().indexOf(id));
   }
 
-  /** As it is now; empty where it cannot be read. */
+  /** Returns the current data of an object; empty if it cannot be read. */
   Optional<byte[]> content(long object) {
     int size = STRIPING.objectSizeBytes();
     return real.get(STRIPING.columnOf(object)).content(FILE, object, size);
@@ -128,7 +126,7 @@ final class RealOsds extends SimCluster {
     }
   }
 
-  /** Question or answer may get lost. */
+  /** Sends a request. It or its reply may be lost. */
   private <T> CompletableFuture<Result<T>> sent(
       Duration limit, Consumer<CompletableFuture<Result<T>>> deliver) {
     CompletableFuture<Result<T>> answer = new CompletableFuture<>();
@@ -150,7 +148,7 @@ final class RealOsds extends SimCluster {
     arrive(
         () -> {
           if (!happens(lossPercent)) {
-            // Who has been given up does not hear it any more.
+            // Marks the request as abandoned once the client has timed out.
             var unusedToo = answer.thenAccept(there::complete);
             deliver.accept(there);
           }
@@ -162,7 +160,7 @@ final class RealOsds extends SimCluster {
   public CompletionStage<Result<Transfer>> transfer(
       OsdId id, ObjectRequest r, MemorySegment memory, Duration patience) {
     Duration limit = patience.multipliedBy(2);
-    // The way to a master that is gone breaks, and the client looks for the next one.
+    // The connection to a dead master breaks, and the client looks for the next one.
     return sent(
         id.isSet() && limit.compareTo(ANSWER_WITHIN) > 0 ? ANSWER_WITHIN : limit,
         answer -> {
@@ -203,7 +201,7 @@ final class RealOsds extends SimCluster {
                             xlocs.first(),
                             SimRefs.to(answer::complete))))
         .thenApply(
-            done -> // The MRC says so of an OSD that is away.
+            done -> // The MRC returns EAGAIN for an unreachable OSD.
             done instanceof Result.Failed<Done>(Errno errno, String detail) && errno != Errno.ENOSPC
                     ? Result.failed(Errno.EAGAIN, detail)
                     : done);

@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What one seed of a {@link ClusterSim} tries. Each seed draws only some kinds of work and of
- * faults, because rare interleavings need runs that do few things often (swarm testing).
+ * The configuration of one seed of a {@link ClusterSim}. Each seed draws only some kinds of work
+ * and of faults, because rare interleavings need runs that do few things often (swarm testing).
  *
- * @param stripeWidth OSDs of a file
- * @param sets so many of the OSDs are replica sets of three
- * @param unsyncedMemoryBytes that each client has for copies of unsynced writes
- * @param defersAtOnce mounts defer from their first change on, not only after several in a row
- * @param isContended all mounts are busy; otherwise the first one is, and holds files alone
- * @param holdsLittle the MRC grants few delegations, and recalls some to make room
+ * @param stripeWidth the number of OSDs per file
+ * @param sets the number of OSDs that are replica sets of three
+ * @param unsyncedMemoryBytes each client's memory for copies of unsynced writes
+ * @param defersAtOnce mounts buffer from their first change on, not only during a burst
+ * @param isContended all mounts are busy; otherwise the first one is, and holds files exclusively
+ * @param holdsLittle the MRC grants few delegations, and recalls some to stay within that limit
  * @param truncates programs truncate files and punch holes
  * @param callsPerFault the mean number of calls between two faults
  */

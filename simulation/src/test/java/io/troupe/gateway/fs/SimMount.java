@@ -38,10 +38,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client machine of a {@link ClusterSim}: the real {@link VolumeFileSystem} in a process that may
- * die, under a model of the kernel. The kernel caches attributes, and after a take-over it sends
- * the unanswered requests again. The handles, the memos, the backlogs and the write journals
- * outlive the process, as they do in the mount's shared memory, but they do not outlive the
- * machine.
+ * die, under a model of the kernel. The kernel caches attributes, and after a takeover it resends
+ * the unanswered requests. The handles, request records, backlogs and write journals outlive the
+ * process, as they do in the mount's shared memory, but they do not outlive the machine.
  */
 final class SimMount implements OuterCache {
   private static final VolumeId VOLUME = SimMrc.PARTITION.volume();
@@ -50,9 +49,9 @@ final class SimMount implements OuterCache {
   private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(60);
   static final Duration CONTENT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** What kind of client runs on the machine. */
+  /** The kind of client that runs on the machine. */
   enum Kind {
-    /** A strict mount that defers changes. */
+    /** A strict mount with metadata write-back. */
     DEFERRING,
     /** A strict mount that sends each change to the MRC. */
     STRICT,
@@ -171,14 +170,14 @@ final class SimMount implements OuterCache {
     return server.holder.id() == holder;
   }
 
-  /** Whether it has answered changes that the MRC does not have yet. */
+  /** Whether the mount has completed changes that the MRC does not have yet. */
   boolean hasBacklog() {
     return server.fs.delegations() instanceof Holder h && !h.behind().isEmpty();
   }
 
   // ---- requests
 
-  /** A request of the kernel, with the memo that makes a change happen once if it is resent. */
+  /** A request of the kernel, with the record that makes a change happen once if it is resent. */
   private final class Request<T> implements Memo {
     private final Function<VolumeFileSystem, CompletionStage<Result<T>>> call;
     private final Consumer<Result<T>> reply;
@@ -258,7 +257,7 @@ final class SimMount implements OuterCache {
         });
   }
 
-  // ---- what a process records for its successor, before it replies
+  // ---- state that a process saves for its successor before it replies
 
   void opened(long handle, long inode) {
     handles.put(handle, new Succession.Inherited(handle, inode, Optional.empty()));
@@ -359,7 +358,7 @@ final class SimMount implements OuterCache {
     kill(takeOver -> within(millis, takeOver));
   }
 
-  /** The same with an exact delay. */
+  /** Kills the process. Another one takes over after exactly that time. */
   void killFor(Duration time) {
     kill(takeOver -> events.after(time, takeOver));
   }
@@ -389,7 +388,7 @@ final class SimMount implements OuterCache {
     successor = next;
     next.ports.beforeEndTerm =
         () -> {
-          // Writes that missed an OSD during the take-over are sent as after an eviction.
+          // Writes that missed an OSD during the takeover are sent as after an eviction.
           if (next.succession().recovery().hasUnsent()) {
             cluster.promises.givenUp(this);
           }

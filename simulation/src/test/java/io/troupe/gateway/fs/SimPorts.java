@@ -39,7 +39,7 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
   /** As {@code troupe.gateway.request-timeout}. */
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
-  /** After this silence an object stream counts as broken, and its requests are given up. */
+  /** After this silence an object stream counts as broken, and its requests are abandoned. */
   private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(2);
 
   private final ClusterSim cluster;
@@ -47,7 +47,7 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
   private final SimLink link;
   private final NameOrderCheck nameOrder;
 
-  /** Runs when the process asks the MRC to end a term. */
+  /** Runs when the process asks the MRC to end a delegation lease. */
   Runnable beforeEndTerm = () -> {};
 
   long throwsUntilNanos;
@@ -200,7 +200,7 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
     return !link.isCut() && cluster.runningOsd(osd).isPresent();
   }
 
-  /** An OSD does not begin a request that its client has given up, as in the real streams. */
+  /** An OSD starts no request that its client has abandoned, as in the real streams. */
   @Override
   public CompletionStage<Result<Transfer>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
@@ -228,7 +228,9 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
     return answer;
   }
 
-  /** The client's way to the OSDs: it forms batches, and reports each acknowledged write. */
+  /**
+   * Returns the client's OSD transport, which forms batches and reports each acknowledged write.
+   */
   ObjectIo batchingIo() {
     ObjectIo batching = new BatchingIo(this, () -> true, this);
     return new ObjectIo() {

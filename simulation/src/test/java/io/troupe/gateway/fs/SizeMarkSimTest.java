@@ -64,7 +64,7 @@ final class SizeMarkSimTest {
       cluster.startServers();
       writer = cluster.mounts.getFirst();
       reader = cluster.mounts.getLast();
-      var unused = lookup(writer, LOG); // begins a term
+      var unused = lookup(writer, LOG); // acquires a delegation lease
       pass(Duration.ofMillis(100));
       OpenedFile created =
           call(writer, fs -> fs.create(FileId.ROOT_INODE, LOG, 0644, Caller.ROOT, true, false))

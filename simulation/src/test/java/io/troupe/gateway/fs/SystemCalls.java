@@ -349,7 +349,7 @@ final class SystemCalls {
   void chown(Runnable then) {
     Ledger.Change change = promises.owner.write(mount.number, 0, 1);
     int uid = Byte.toUnsignedInt(change.value);
-    // A chown that is resent after a take-over is carried out again.
+    // A chown that is resent after a takeover is executed again.
     Deque<Consumer<Integer>> attempts = new ArrayDeque<>();
     call(
         "chown " + uid,

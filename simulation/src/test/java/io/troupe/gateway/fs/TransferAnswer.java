@@ -9,10 +9,10 @@ import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Carries a simulated OSD's answer to an object request.
+ * Delivers a simulated OSD's reply to an object request.
  *
- * @param memory the client's, which a read fills
- * @param to is completed by the client when it gives the request up
+ * @param memory the client's buffer, which a read fills
+ * @param to the pending reply; the client completes it when it abandons the request
  */
 record TransferAnswer(
     ObjectRequest request, MemorySegment memory, CompletableFuture<Result<Transfer>> to)

@@ -16,7 +16,7 @@ final class Workload {
   private static final int CALLS_OF_A_QUIET_MOUNT = 20;
   private static final int SMALL_FILE_UNITS = 12;
 
-  /** What a program does next. */
+  /** The kinds of work from which a program picks its next step. */
   enum Task {
     /** Opens one of two files that all mounts use, and writes, reads, truncates and syncs it. */
     SHARED_FILE,

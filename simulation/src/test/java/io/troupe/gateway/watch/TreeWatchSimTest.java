@@ -42,8 +42,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * A watch over the real records of a partition that others change at any time, also while it lists,
- * and that is begun anew from its cursors: what it tells leads to the tree that is there.
+ * Watches a real partition namespace that changes at any time, even during listings, and restarts
+ * the watch from its cursors. Replaying the reported changes must yield the actual tree.
  */
 final class TreeWatchSimTest {
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(7, 7)), 0);
@@ -51,7 +51,7 @@ final class TreeWatchSimTest {
   private static final XLocSet XLOCS =
       new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
 
-  /** Its directories below "w" are watched; nothing that has left comes back. */
+  /** The tree below "w" is watched. Entries that are moved out never return. */
   private static final class Volume implements Source {
     private final MapRecords records = new MapRecords();
     private final Namespace namespace = new Namespace(PARTITION, records);

@@ -24,7 +24,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * The File entities of a simulated MRC process. Each runs the real {@link Truncation}, one step at
- * a time, as {@link FileEntity} does. They count no opens: the Volume has room for all of them.
+ * a time, as {@link FileEntity} does. They count no opens, since the Volume's limit is never
+ * reached.
  */
 public final class SimFiles implements Truncation.Peers {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);

@@ -42,8 +42,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * One mount of a {@link DelegationSim}: the real {@link Mrc} and {@link Holder} over a network that
- * loses, doubles and delays. It has one file open, and a kernel that keeps the file's owner and is
- * slow to drop it.
+ * loses, duplicates and delays messages. It has one open file, and a kernel that caches the file's
+ * owner and is slow to invalidate it.
  */
 final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewOpens {
   private static final PartitionId PARTITION = SimMrc.PARTITION;
@@ -64,7 +64,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
 
   final SimLink link;
 
-  /** Its kernel drops nothing before that, and it does not say that it has. */
+  /** The time until which the kernel neither performs nor confirms invalidations. */
   long stuckUntil;
 
   private long written;
@@ -113,7 +113,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
         && !attempt.again()) {
       deferred += c.changes().size();
     }
-    // A connection doubles nothing, and changes count on that: a failure is not remembered.
+    // Changes rely on a connection not duplicating them, since a first failure is not stored.
     link.send(!(sent instanceof VolumeCommand.Once), () -> server.ask(sent));
     events.after(SECOND, () -> answer.complete(Result.failed(Errno.EAGAIN)));
     return answer;
@@ -143,7 +143,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
     return counted(reads.attributes(file)).thenApply(r -> r.map(this::overlay).map(this::shown));
   }
 
-  /** As a kernel does before it changes a name. */
+  /** Looks up the names, as the kernel does before it changes one. */
   CompletionStage<?> prepare(List<Name> names) {
     CompletionStage<?> all = reads.attributes(ROOT);
     for (Name name : names) {
@@ -152,7 +152,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
     return all;
   }
 
-  /** Completes with whether it has told nobody. */
+  /** Completes with true if the write was not reported to the MRC. */
   CompletionStage<Result<Boolean>> write(long end) {
     written = Math.max(written, end);
     return holder.writesAlone(file)
@@ -240,7 +240,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
     return a;
   }
 
-  /** What it would show of the file now. */
+  /** Returns the file's owner in the kernel's cache, if still valid. */
   OptionalInt kernelOwner() {
     return events.nanos() < kernelUntil ? OptionalInt.of(kernelOwner) : OptionalInt.empty();
   }

@@ -36,12 +36,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three mounts with two programs each change and look at the same names and the same file, while
- * mounts are cut off and MRCs take over. What their gateways answer has to be linearizable; no
- * kernel may show an owner from before a change that has returned; and nobody may miss a write that
- * has, unless its mount was given up. In half of the seeds mounts defer changes, and one of them is
- * busier than the others; the answers stay linearizable unless a mount is evicted with a backlog
- * (see {@link RefusalCheck}).
+ * Simulates three mounts with two programs each that read and change the same names and file,
+ * during network outages and MRC failovers. The replies must be linearizable, no kernel may show an
+ * owner from before a completed change, and every completed write must be visible unless its
+ * mount's lease expired. In half of the seeds the mounts use metadata write-back and one is busier
+ * than the others; the replies stay linearizable unless a mount is evicted with a backlog (see
+ * {@link RefusalCheck}).
  */
 final class DelegationSim implements SimMrc.Cluster {
   private static final long ROOT = FileId.ROOT_INODE;
@@ -73,7 +73,7 @@ final class DelegationSim implements SimMrc.Cluster {
   /** Holders that the MRC has stopped waiting for at some time. */
   private final Set<Long> givenUp = new HashSet<>();
 
-  /** Of the calls; some seeds are about names, some about the file. */
+  /** The percentage of calls that operate on names instead of the file. It varies by seed. */
   private final int aboutNames;
 
   private final boolean defers;
@@ -92,7 +92,8 @@ final class DelegationSim implements SimMrc.Cluster {
     defers = events.oneIn(2);
     for (int id = 1; id <= 3; id++) {
       mounts.add(new DelegatedMount(id, events, mrc, file, ofMounts));
-      if (!defers || id == 1 || events.oneIn(3)) { // else it holds nothing, as a Java client
+      if (!defers || id == 1 || events.oneIn(3)) {
+        // otherwise it has no delegations, like a Java client
         mounts.getLast().holder.takeFor(mounts.getLast());
       }
       if (defers) {
@@ -117,9 +118,9 @@ final class DelegationSim implements SimMrc.Cluster {
   }
 
   /**
-   * What has happened.
+   * The statistics of a run.
    *
-   * @param isLate a mount was evicted with a backlog
+   * @param isLate whether a mount was evicted with a backlog
    */
   record Counts(int answeredByMounts, int deferred, boolean isLate) {}
 
@@ -255,7 +256,7 @@ final class DelegationSim implements SimMrc.Cluster {
             });
   }
 
-  /** By one more name, which is taken away again. */
+  /** Gets the file's exclusive delegation by adding and removing a hard link. */
   private CompletionStage<?> claimFile(DelegatedMount mount) {
     Name name = Name.of("link" + ++values);
     return mount
@@ -264,7 +265,7 @@ final class DelegationSim implements SimMrc.Cluster {
         .thenCompose(linked -> mount.changes.unlink(ROOT, name, () -> {}));
   }
 
-  /** More than it has room for. */
+  /** Looks up more names than the mount's delegation limit allows. */
   private static CompletionStage<?> manyNames(DelegatedMount mount) {
     return CompletableFuture.allOf(
         IntStream.range(0, 14)
@@ -366,7 +367,7 @@ final class DelegationSim implements SimMrc.Cluster {
       int place,
       int value,
       CompletionStage<Result<T>> call) {
-    // What was made, and removed before a later attempt, is answered with ENOENT.
+    // A create whose inode was removed before the retry returns ENOENT.
     return noted(
         mount,
         new SharedState.Op(kind, place, value),

@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whether any mount shows the past, with many seeds of {@link DelegationSim}. */
+/** Checks that no mount serves stale metadata, with many seeds of {@link DelegationSim}. */
 final class DelegationSimTest {
   private static final long SEEDS = 10_000;
   private static final Set<Rule> OF_MOUNTS = EnumSet.allOf(Rule.class);
   private static final Set<io.troupe.mrc.delegation.Rule> OF_MRCS =
       EnumSet.allOf(io.troupe.mrc.delegation.Rule.class);
 
-  /** By disabled rule, where the search for a failing seed would be long. */
+  /** A failing seed for each disabled rule whose search would otherwise take long. */
   private static final Map<String, Integer> KNOWN_TO_FAIL =
       Map.of(
           "REPEATS_WAIT",

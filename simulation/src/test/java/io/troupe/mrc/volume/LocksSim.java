@@ -41,10 +41,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three clients with two programs each that lock parts of two files, and the MRC that tells whose
- * the locks are where several want some: what the product runs, one step at a time on one thread.
- * Messages take their time, get lost, come late and twice; the MRC begins anew, and clients go on
- * under another session, as those without a durable one do.
+ * Simulates three clients with two programs each that lock ranges of two files, and the MRC that
+ * arbitrates between them. The production code runs step by step on one thread. Messages are
+ * delayed, lost and duplicated, the MRC restarts, and clients switch to new sessions as those
+ * without a durable session do.
  */
 final class LocksSim {
   private static final VolumeId VOLUME = new VolumeId(new UUID(0, 1));
@@ -54,17 +54,16 @@ final class LocksSim {
   private static final int BYTES = 6;
   private static final int LOCKS = 25;
 
-  /** Of the MRC. */
   private static final int BEGINS = 4;
 
   private static final Duration GRACE = Duration.ofSeconds(15);
 
   private static final Duration LONGEST_HOLD = Duration.ofSeconds(8);
 
-  /** Nobody waits longer for a lock; the others come before him some times. */
+  /** The longest acceptable wait for a lock, allowing for being overtaken several times. */
   private static final long PATIENCE_NANOS = Duration.ofMinutes(30).toNanos();
 
-  /** Steps of a run: ten times as many as it takes. */
+  /** About ten times the steps that a run needs. */
   private static final int LONGEST = 300_000;
 
   private final SimTimer sim;
@@ -73,16 +72,16 @@ final class LocksSim {
   private final int lossPercent;
   private final int latePercent;
 
-  /** One in so many seconds has a client go on under another session. */
+  /** The mean number of seconds between a client's session changes. */
   private final int renewals;
 
-  /** Of which files somebody may have locks, on the disk of the MRC. */
+  /** The files that the MRC has durably marked as possibly locked. */
   private final Set<Long> notes = new HashSet<>();
 
   private final List<Client> clients = new ArrayList<>();
   private final List<Answer<?>> answers = new ArrayList<>();
 
-  /** What programs have been told that they have, by file. */
+  /** The locks that programs have been granted, by file. */
   private final Map<Long, FileLocks<Program>> held = new HashMap<>();
 
   private Mrc mrc;
@@ -91,10 +90,8 @@ final class LocksSim {
   private final List<Program> programs = new ArrayList<>();
   private @Nullable Throwable failure;
 
-  /** Locks that were given. */
   int given;
 
-  /** What somebody waits for. */
   private record Answer<T>(TestInbox<Result<T>> inbox, Consumer<Result<T>> to) {
     boolean isThere() {
       if (!inbox.hasMessages()) {
@@ -118,7 +115,7 @@ final class LocksSim {
     }
   }
 
-  /** Until all programs have had their locks. */
+  /** Runs until all programs have finished. */
   void run() {
     mrc.begin();
     clients.forEach(Client::begin);
@@ -131,7 +128,7 @@ final class LocksSim {
     assertThat(working).as("programs that have not ended: %s", programs).isZero();
   }
 
-  /** A stage would keep what is thrown to itself. */
+  /** Records failures, which a completion stage would swallow. */
   private void checked(Runnable action) {
     try {
       action.run();
@@ -152,7 +149,7 @@ final class LocksSim {
     sim.after(Duration.ofMillis(random.nextInt((int) longest.toMillis())), action);
   }
 
-  /** One begin of the Volume. */
+  /** One incarnation of the Volume. */
   private final class Mrc {
     private final Grace grace = new Grace();
     private final OpenCounts opens = new OpenCounts(1000, s -> {}, s -> {});
@@ -226,7 +223,7 @@ final class LocksSim {
     mrc.begin();
   }
 
-  /** What the MRC has said by now is on its way. */
+  /** Puts the MRC's pending replies and events on the network. */
   private void hear() {
     answers.removeIf(Answer::isThere);
     for (Client c : clients) {
@@ -235,7 +232,7 @@ final class LocksSim {
     }
   }
 
-  /** Asks the MRC that is there when the question comes. */
+  /** Sends a request to whichever MRC incarnation is running when it arrives. */
   private <T> CompletionStage<Result<T>> ask(
       Function<ActorRef<Result<T>>, VolumeCommand> command, Consumer<VolumeCommand> carryOut) {
     CompletableFuture<Result<T>> answer = new CompletableFuture<>();
@@ -272,16 +269,16 @@ final class LocksSim {
     /** How many programs have a file open, or are about to. */
     private final Map<Long, Integer> opens = new HashMap<>();
 
-    /** As {@code PartitionOpens} has them: the MRC has said so since it began, or one before. */
+    /** The files whose locks this client has claimed at the current MRC, and at an earlier one. */
     private final Set<Long> claimed = new HashSet<>();
 
     private final Set<Long> known = new HashSet<>();
     private int knownBegin;
 
-    /** Sessions before this one that have not ended. */
+    /** Earlier sessions that have not ended yet. */
     private final List<TestInbox<SessionEvent>> formers = new ArrayList<>();
 
-    /** Opens that are on the way to the MRC. */
+    /** The number of open reports in transit to the MRC. */
     private int untold;
 
     Client(int number) {
@@ -305,7 +302,7 @@ final class LocksSim {
       tick();
     }
 
-    /** Notices that the MRC has begun anew, and tells what is open. */
+    /** Detects an MRC restart, and reports the open files. */
     private void tick() {
       if (mrc.number != knownBegin) {
         knownBegin = mrc.number;
@@ -348,7 +345,7 @@ final class LocksSim {
           });
     }
 
-    /** The cluster had given this client up, which goes on under another session. */
+    /** Switches to a new session, as after an eviction by the cluster. */
     private void renew() {
       formers.add(inbox);
       inbox = TestInbox.create();
@@ -373,7 +370,7 @@ final class LocksSim {
       }
     }
 
-    /** The last close takes all that the client has of the file along. */
+    /** The last close releases all the client's locks on the file. */
     void close(long inode) {
       if (opens.merge(inode, -1, Integer::sum) > 0) {
         return;
@@ -440,7 +437,7 @@ final class LocksSim {
       return true;
     }
 
-    /** The MRC may have to be asked for a while. */
+    /** Completes after a delay, as if the request to the MRC needed retries. */
     @Override
     public CompletionStage<Result<Done>> publish(long inode) {
       CompletableFuture<Result<Done>> done = new CompletableFuture<>();
@@ -475,7 +472,7 @@ final class LocksSim {
     }
   }
 
-  /** Locks something, holds it, may change it, and gives it back, over and over. */
+  /** Repeatedly acquires a lock, holds it, possibly converts it, and releases it. */
   private final class Program {
     private final Client client;
     private final LockOwner name;
@@ -531,7 +528,7 @@ final class LocksSim {
         inAWhile(() -> client.locks.giveUp(request));
       }
       if (name.flock()) {
-        held(inode).remove(known, 0, Long.MAX_VALUE); // who changes it gives it back first
+        held(inode).remove(known, 0, Long.MAX_VALUE); // a flock conversion releases the lock first
       } else if (!lock.exclusive()) {
         weaken(inode, start, end);
       }
@@ -543,7 +540,9 @@ final class LocksSim {
               .thenAccept(answer -> checked(() -> answered(inode, lock, since, answer)));
     }
 
-    /** Others may share what it had for itself before it is told so. */
+    /**
+     * Downgrades early, since other clients may share the range before this program gets its reply.
+     */
     private void weaken(long inode, long start, long end) {
       for (Lock l : held(inode).held()) {
         long from = Math.max(start, l.start());
@@ -566,7 +565,7 @@ final class LocksSim {
       }
       boolean hasAny = held(inode).held().stream().anyMatch(l -> l.owner().equals(known));
       if (hasAny && random.nextBoolean()) {
-        // In whatever order: some will wait for each other.
+        // The order is random, so some programs deadlock.
         within(LONGEST_HOLD, () -> opensAndWants(1L + random.nextInt(FILES)));
       } else {
         within(LONGEST_HOLD, this::giveAllBack);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whether a lock is held by one client at a time, with many seeds of {@link LocksSim}. */
+/** Checks the mutual exclusion of file locks with many seeds of {@link LocksSim}. */
 final class LocksSimTest {
   private static final long SEEDS = 200;
 

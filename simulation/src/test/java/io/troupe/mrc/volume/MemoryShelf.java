@@ -22,7 +22,7 @@ public final class MemoryShelf implements BacklogShelf, BacklogFile.Codec {
 
   private final int words;
 
-  /** Has room for 21 changes, so it wraps and is full at times. */
+  /** Creates backlogs that hold 21 changes, so that they wrap around and sometimes fill up. */
   public MemoryShelf() {
     this(50);
   }

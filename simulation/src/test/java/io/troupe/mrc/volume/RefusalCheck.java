@@ -43,7 +43,7 @@ final class RefusalCheck {
   }
 
   void evicted(long holder) {
-    // A mount buffers nothing in the last moments of its term, which covers the clocks' error.
+    // A mount buffers nothing just before its lease expires, which covers the clock skew.
     FileTime at = FileTime.of(events.instant().minusMillis(200));
     evictions.put(holder, new Eviction(at, received.getOrDefault(holder, 0L)));
   }

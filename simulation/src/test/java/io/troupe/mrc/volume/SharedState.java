@@ -17,7 +17,7 @@ public final class SharedState implements Model<List<Integer>, SharedState.Op, I
     LOOK,
     MAKE,
     REMOVE,
-    /** To the other name. */
+    /** Renames to the other of the two names. */
     RENAME,
     SET
   }

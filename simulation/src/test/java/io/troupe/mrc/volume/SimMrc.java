@@ -88,7 +88,7 @@ public final class SimMrc {
     /** After a restart, the MRC no longer waits for clients to report their opens. */
     default void graceOver() {}
 
-    /** The MRC stops holding lookups of a file back, although an OSD has not told its size. */
+    /** The MRC stops blocking lookups of a file, although an OSD has not reported its size. */
     default void sizeRecoveryIsLate(long inode) {}
   }
 
@@ -104,7 +104,10 @@ public final class SimMrc {
   private final RefusalCheck refusals;
   private final Set<Long> holders = new LinkedHashSet<>();
 
-  /** Between a term and the longest outage of a mount, so that some wait and some are evicted. */
+  /**
+   * The claim timeout is between a delegation lease and a mount's longest outage, so that some
+   * mounts are awaited and some are evicted.
+   */
   private VolumeSettings settings = settings(Duration.ofMillis(4_500));
 
   private UnaryOperator<VolumeCommand.Asked> rewrite = UnaryOperator.identity();
@@ -114,7 +117,7 @@ public final class SimMrc {
   private boolean hasServed;
   private @Nullable Server server;
 
-  /** Makes one with an empty volume; {@link #start} follows. */
+  /** Creates an MRC with an empty volume; call {@link #start} next. */
   public SimMrc(
       SimEvents events,
       VolumePolicy policy,
@@ -213,7 +216,7 @@ public final class SimMrc {
     return log.size();
   }
 
-  /** A file as the records have it. */
+  /** Returns a file's description from the records. */
   public FileDescription describe(long inode) {
     return namespace.describe(inode).orThrow();
   }

@@ -577,7 +577,7 @@ final class SmallFilesTest {
     write(reader, handle, -1);
     assertThat(read(handle)).containsOnly(-1);
 
-    write(reader, handle, -2); // it writes alone now, and reports nothing
+    write(reader, handle, -2); // it is the exclusive writer now, and reports nothing
 
     assertThat(read(handle)).containsOnly(-2);
   }

@@ -31,20 +31,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated OSD: the real core of each replica and the real object store, over a disk and a log
- * in memory that lose what was not synced, fail, are full or stand still. Whoever asks it may wait
- * for ever: after a crash nobody answers. Where it is a {@link SimSet}, what befalls it befalls the
- * master, and another member goes on.
+ * A simulated OSD with real replica cores and the real object store. Its in-memory disk and log
+ * lose unsynced data, fail, fill up or hang. Requests that are pending at a crash get no reply. If
+ * it is a {@link SimSet}, faults hit the master and another member takes over.
  */
 public final class SimOsd {
-  /** What happens, and when. */
+  /** The simulation's scheduler. */
   public interface Events {
-    /** At some moment from now on. */
+    /** Runs the event at an arbitrary later time. */
     void soon(Runnable event);
 
     void after(Duration delay, Runnable event);
 
-    /** The OSD has forgotten what it had not synced, or is about to. */
+    /** Reports that the OSD has lost its unsynced data, or is about to. */
     void lost();
   }
 
@@ -72,10 +71,10 @@ public final class SimOsd {
   private boolean standsStill;
 
   /**
-   * Makes one.
+   * Creates an OSD.
    *
-   * @param id tells whether it is a set
-   * @param leftOut the name of a {@link Ranks.Rule} or a {@link SimSet.Rule}, or nothing
+   * @param id determines whether it is a set
+   * @param leftOut the name of a {@link Ranks.Rule} or {@link SimSet.Rule} to disable, or empty
    */
   public SimOsd(OsdId id, Events events, Random random, String leftOut) throws IOException {
     this.rules = EnumSet.allOf(Ranks.Rule.class);
@@ -89,7 +88,7 @@ public final class SimOsd {
                 SimStore.later(random.nextLong(), 0, random.nextInt(2) * 1000, 1 << 20));
   }
 
-  /** What a set does by itself may leave work, or end its master. */
+  /** Schedules a background event of a set, which may create work or end its master. */
   private void after(Duration delay, Runnable event) {
     events.after(
         delay,
@@ -134,12 +133,12 @@ public final class SimOsd {
 
     void begin() {
       forget();
-      store.hold(false); // a new file may have to be noted first
+      store.hold(false); // a new inode number may have to be recorded first
       try {
         objects = store.open(file);
         core = new ReplicaCore(objects, SETTINGS, new Around(this, life), rules);
       } catch (StoreFailure e) {
-        // As an entity that could not read its state, it refuses what comes.
+        // Refuse requests, like an entity that cannot read its state.
         refusal = e.errno() == Errno.EBUSY ? Errno.EBUSY : Errno.EIO;
       }
       store.hold(true);
@@ -168,7 +167,7 @@ public final class SimOsd {
     }
   }
 
-  /** What the core leaves to others. */
+  /** Queues the core's effects as simulation events. */
   private final class Around implements ReplicaCore.Surroundings {
     private final Replica replica;
     private final int mine;
@@ -243,7 +242,7 @@ public final class SimOsd {
     }
   }
 
-  /** After each thing that happened here. */
+  /** Schedules the follow-up work after each event. */
   private void goOn() {
     if (store.isDead()) {
       losePower();
@@ -254,7 +253,7 @@ public final class SimOsd {
       restarts = false;
       try {
         store.stop();
-      } catch (IOException e) { // an injected fault: it ends without a mark
+      } catch (IOException e) { // an injected fault: no clean shutdown marker is written
         crash(false);
         return;
       }
@@ -270,7 +269,7 @@ public final class SimOsd {
     }
   }
 
-  /** The disk and the log do something, if there is anything to do. */
+  /** Runs one pending step of the disk or the log. */
   private void work() {
     works = false;
     if (standsStill) {
@@ -287,7 +286,7 @@ public final class SimOsd {
     }
   }
 
-  // ---- what it is asked
+  // ---- requests
 
   private void take(FileId file, ReplicaRequest request) {
     Replica replica = replicas.computeIfAbsent(file, Replica::new);
@@ -342,7 +341,7 @@ public final class SimOsd {
                     }
                   });
       if (carrier.answer().begin()) {
-        store.hold(false); // a new file may have to be noted first
+        store.hold(false); // a new inode number may have to be recorded first
         new BatchExecution(objects, new BatchTask(carrier, member -> true), replies, disk).run();
         store.hold(true);
         batches += isOver.get() ? 0 : 1;
@@ -372,14 +371,14 @@ public final class SimOsd {
     return new Synced(synced.incarnation(), boots, synced.takesRewrites());
   }
 
-  // ---- what befalls it
+  // ---- faults
 
-  /** All that was not synced is gone, or some of it. */
+  /** Loses some or all of the unsynced data. */
   public void losePower() {
     crash(true);
   }
 
-  /** What the disk's cache has is still there. */
+  /** Kills the process. Data in the disk's cache survives. */
   public void kill() {
     crash(false);
   }
@@ -404,7 +403,7 @@ public final class SimOsd {
     goOn();
   }
 
-  /** Nobody has used it lately, and it stops in order: the next one has to find out all. */
+  /** Stops all replicas cleanly, as if they were idle. Their successors reload the state. */
   public void end() {
     if (isServing()) {
       replicas.values().forEach(Replica::stop);
@@ -416,7 +415,7 @@ public final class SimOsd {
     return replicas.values().stream().anyMatch(r -> r.core != null);
   }
 
-  /** Its process ends in order, and starts again. */
+  /** Restarts the process cleanly. */
   public void restart() {
     restarts = isServing();
     end();
@@ -426,7 +425,7 @@ public final class SimOsd {
     store.pass(time);
   }
 
-  /** A disk that fails, soon, and once. */
+  /** Makes one of the next disk operations fail. */
   public void failSoon() {
     store.failSoon(random.nextInt(4) == 0);
   }
@@ -435,7 +434,7 @@ public final class SimOsd {
     store.fill();
   }
 
-  /** There is room, and nothing is going to fail. */
+  /** Restores free space and cancels all injected faults. */
   public void heal() {
     store.heal();
   }
@@ -444,9 +443,9 @@ public final class SimOsd {
     standsStill = still;
   }
 
-  // ---- what is there
+  // ---- inspection
 
-  /** The content of an object, durable or not; empty where it cannot be read. */
+  /** Returns an object's data, durable or not, or empty if it cannot be read. */
   public Optional<byte[]> content(FileId file, long object, int length) {
     Replica replica = replicas.computeIfAbsent(file, Replica::new);
     if (replica.objects == null) {

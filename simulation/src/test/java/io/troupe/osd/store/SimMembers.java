@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
 final class SimMembers {
   private static final int VOTERS = 3;
 
-  /** Of so many questions one finds that the member has just lost power. */
+  /** On average one in this many requests finds that the member has just lost power. */
   private static final int QUESTIONS_PER_RESTART = 25;
 
   /** One member, from when it joins until it has left. */
@@ -31,7 +31,7 @@ final class SimMembers {
     boolean isThere = true;
     boolean isFull;
 
-    /** It does not come back. */
+    /** Whether the machine is permanently lost. */
     boolean isGone;
 
     SimMember process;
@@ -74,7 +74,7 @@ final class SimMembers {
   private long incarnations;
   private long nanos;
 
-  /** The node that is no member: one that has left joins again, with nothing. */
+  /** The node outside the set. A node that has left later rejoins empty. */
   private NodeId spare = node(VOTERS);
 
   SimMembers(Random random, Set<SimSet.Rule> rules, SimWays ways) {
@@ -91,7 +91,7 @@ final class SimMembers {
     return new NodeId(new UUID(0, i + 1));
   }
 
-  // ---- who they are
+  // ---- membership
 
   List<Machine> all() {
     return all;
@@ -105,7 +105,7 @@ final class SimMembers {
     return master;
   }
 
-  /** Any voter that is there may be next, whatever it lacks: the log is all that elects it. */
+  /** Elects any reachable voter. It may lack blocks, because elections depend only on the log. */
   void elect() {
     List<Machine> eligible = all.stream().filter(m -> m.votes && m.isThere).toList();
     master = eligible.get(random.nextInt(eligible.size()));
@@ -115,7 +115,7 @@ final class SimMembers {
     return all.size() > VOTERS;
   }
 
-  /** Somebody joins, without a vote, to take the place of that one. */
+  /** Adds a learner that will replace the given member. */
   void replace(Machine leaving) {
     leaving.isWanted = false;
     all.add(new Machine(spare, false));
@@ -127,7 +127,7 @@ final class SimMembers {
     view++;
   }
 
-  /** It takes its copy along. */
+  /** Removes a member together with its replica. */
   void remove(Machine leaving) {
     all.remove(leaving);
     spare = leaving.node;
@@ -138,7 +138,7 @@ final class SimMembers {
     nanos += time.toNanos();
   }
 
-  // ---- the port
+  // ---- requests between members
 
   Copies linksOf(NodeId self) {
     return new Links(self);
@@ -177,7 +177,7 @@ final class SimMembers {
       return view;
     }
 
-    /** With the master's own disk. */
+    /** Includes the master's own disk. */
     @Override
     public long freeBytes() {
       return all.stream().anyMatch(m -> m.isFull && m.votes && m.isWanted) ? 0 : 1L << 30;

@@ -21,27 +21,27 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
- * A set of three OSDs: the real store over the real {@link CopiedDisk} and {@link SimMember}s, on
- * one thread. The group is a model: its log loses nothing that was committed, and a new master
- * serves at once. What befalls it stays within what a set has to survive: one member is away at a
- * time, and a disk is lost only when the loss before has been made up for.
+ * A simulated set of three OSDs: the real store over the real {@link CopiedDisk} and {@link
+ * SimMember}s, on one thread. The group is a model whose log loses no commit and whose new master
+ * serves at once. Faults stay within what a set must survive: one member is unreachable at a time,
+ * and a disk is lost only after the previous loss has been repaired.
  */
 public final class SimSet implements SimStorage {
-  /** What the copies rest on; one that is left out has to be missed. */
+  /** The safety rules of replication. The simulation must detect each disabled rule. */
   public enum Rule {
     /** The master's own disk is not enough for a sync. */
     WAIT_FOR_A_MAJORITY,
     /** Members fetch what they lack. */
     FILL_MEMBERS,
-    /** Members that say that they have synced have. */
+    /** Members sync before they acknowledge a sync. */
     SYNC_COPIES,
-    /** A member that was started anew does not pass for the one before. */
+    /** A restarted member has a new incarnation. */
     COMPARE_INCARNATIONS_OF_COPIES,
-    /** Nobody takes the place of another one before all who stay have everything. */
+    /** A member leaves only when all remaining members are complete. */
     LEAVE_WHEN_FILLED
   }
 
-  /** How often something has happened, so that a simulator can tell what it has tried. */
+  /** Events that are counted, so that a simulator can check its coverage. */
   public enum Event {
     NEW_MASTER,
     CUT_OFF,
@@ -49,10 +49,13 @@ public final class SimSet implements SimStorage {
     EXCHANGED
   }
 
-  /** Few blocks, so that segments are begun and deleted all the time. */
+  /** Small, so that segments are created and deleted frequently. */
   private static final int SEGMENT_BYTES = 8 * BlockMap.BLOCK_BYTES;
 
-  /** In one task. Where two members cannot answer one recovers then; else the wait has no end. */
+  /**
+   * After this many waits in one task with two unavailable members, full disks get space, or the
+   * wait would never end.
+   */
   private static final int LONG_WAIT = 20;
 
   private static final int ENDLESS_WAIT = 2_000;
@@ -75,10 +78,10 @@ public final class SimSet implements SimStorage {
   private ObjectStore store;
   private SetMonitor monitor;
 
-  /** The master cannot go on, or is not to. */
+  /** Whether the master has failed or must step down. */
   private boolean hasFailed;
 
-  /** A disk was lost, and not all have had everything since. */
+  /** Whether a lost disk has not been fully recovered yet. */
   private boolean isDegraded;
 
   private boolean isLookedAfter;
@@ -86,10 +89,10 @@ public final class SimSet implements SimStorage {
   private int waits;
 
   /**
-   * Makes one.
+   * Creates a set.
    *
-   * @param later has something done after some time
-   * @param leftOut the name of a {@link Rule}, or something else
+   * @param later schedules a task after a delay
+   * @param leftOut the name of a {@link Rule} to disable; other values are ignored
    */
   public SimSet(OsdId id, long seed, BiConsumer<Duration, Runnable> later, String leftOut)
       throws IOException {
@@ -97,7 +100,7 @@ public final class SimSet implements SimStorage {
     this.random = new Random(seed);
     this.later = later;
     rules.removeIf(rule -> rule.name().equals(leftOut));
-    // What is inline goes through the log, and is no matter of the disks.
+    // Inline data goes through the log, and does not exercise the disks.
     int inlineBlocks = random.nextInt(4) == 0 ? 2 : 0;
     this.sizes = new ObjectStore.Sizes(SEGMENT_BYTES, 0, 1 << 20, 0, inlineBlocks, 16);
     this.ways = new SimWays(random);
@@ -112,7 +115,8 @@ public final class SimSet implements SimStorage {
     background.clear();
     ways.clear();
     Machine master = members.master();
-    master.disk.inject(SimBlockDisk.Fault.NONE, 0); // else another one would be elected
+    // a member with a failing disk would not stay master
+    master.disk.inject(SimBlockDisk.Fault.NONE, 0);
     master.process.lead(records);
     CopiedDisk disk =
         new CopiedDisk(
@@ -131,7 +135,7 @@ public final class SimSet implements SimStorage {
     lookAfterCopies();
   }
 
-  /** Later: what is thrown into the store may end in a stage that nobody looks at. */
+  /** Throws in a later event, because an exception inside the store may end in an ignored stage. */
   private void object(String what) {
     later.accept(
         Duration.ZERO,
@@ -140,7 +144,7 @@ public final class SimSet implements SimStorage {
         });
   }
 
-  /** Asked again and again by who waits for a majority: time passes meanwhile. */
+  /** Advances the network, since a sync polls this while it waits for a majority. */
   private boolean serves() {
     if (random.nextBoolean()) {
       ways.arrive();
@@ -163,7 +167,7 @@ public final class SimSet implements SimStorage {
     records.serveElsewhere(true);
   }
 
-  /** They go through the log, behind what is on its way there. */
+  /** Notes go through the log, after the pending commits. */
   private final class Notes implements CopiedDisk.Notes {
     private final Map<String, byte[]> all = records.notes();
 
@@ -220,9 +224,12 @@ public final class SimSet implements SimStorage {
     return true;
   }
 
-  // ---- who looks after the copies
+  // ---- recovery
 
-  /** Not all the time, as a real master does: a simulation ends when nothing is left to do. */
+  /**
+   * Runs on demand, unlike a real master's monitor, because a simulation ends when no event is
+   * left.
+   */
   private void lookAfterCopies() {
     if (!isLookedAfter) {
       isLookedAfter = true;
@@ -242,14 +249,14 @@ public final class SimSet implements SimStorage {
     if (members.isChanging()) {
       exchange();
     }
-    // Who is away or full has it looked after when that ends.
+    // An unreachable or full member triggers maintenance when it recovers.
     boolean canGoOn = members.all().stream().allMatch(m -> m.isGone || (m.isThere && !m.isFull));
     if (!ways.areEmpty() || (canGoOn && (!isWhole || members.isChanging()))) {
       lookAfterCopies();
     }
   }
 
-  /** Returns whether all have everything. */
+  /** Returns whether all members are complete. */
   private boolean fillMembers() {
     if (isDead() || !rules.contains(Rule.FILL_MEMBERS)) {
       return true;
@@ -283,7 +290,9 @@ public final class SimSet implements SimStorage {
     }
   }
 
-  /** The newcomer gets a vote when it has everything; then the other one goes, if all have. */
+  /**
+   * Makes the learner a voter once it is complete, and removes the old member once all others are.
+   */
   private void exchange() {
     List<Machine> all = members.all();
     Machine newcomer = all.getLast();
@@ -291,7 +300,7 @@ public final class SimSet implements SimStorage {
     if (!newcomer.votes && hasAll(newcomer)) {
       members.giveVote(newcomer);
     }
-    // Not always at once: four vote meanwhile.
+    // Sometimes delay the removal, so that there are four voters.
     if (newcomer.votes
         && random.nextBoolean()
         && all.stream().allMatch(m -> m == leaving || hasAll(m))) {
@@ -310,14 +319,17 @@ public final class SimSet implements SimStorage {
         || !rules.contains(Rule.LEAVE_WHEN_FILLED);
   }
 
-  // ---- what befalls the master
+  // ---- faults of the master
 
   @Override
   public boolean isDead() {
     return hasFailed || members.master().disk.isDead();
   }
 
-  /** It may stay away for a while, or take its disk along; or all lose power with it. */
+  /**
+   * The master may also stay unreachable for a while or lose its disk, or all members may lose
+   * power.
+   */
   @Override
   public void losePower() throws IOException {
     Machine master = members.master();
@@ -353,14 +365,14 @@ public final class SimSet implements SimStorage {
     serve();
   }
 
-  /** In the midst of a write, a sync or a refill. */
+  /** Makes the master lose power during a write, sync or backfill. */
   public void losePowerSoon() {
     members.master().disk.inject(SimBlockDisk.Fault.POWER_LOSS, random.nextInt(6));
   }
 
-  // ---- what befalls the others
+  // ---- faults of other members
 
-  /** One of them is cut off, starts anew, loses its disk, or is to be exchanged. */
+  /** Partitions, restarts, wipes or replaces a random member. */
   public void troubleMember() {
     Machine member = members.any();
     int what = random.nextInt(8);
@@ -398,7 +410,7 @@ public final class SimSet implements SimStorage {
     }
   }
 
-  /** It comes back empty, or never. */
+  /** The member returns with an empty disk, or never. */
   private void loseDisk(Machine member) {
     if (isDegraded) {
       return;
@@ -413,7 +425,7 @@ public final class SimSet implements SimStorage {
     }
   }
 
-  /** Where nothing is left to do each has everything: any one disk is enough. */
+  /** An idle set is fully replicated, so any one disk must suffice. */
   public void loseAllDisksButOne() {
     Machine last = members.any();
     members.all().stream().filter(m -> m != last).forEach(Machine::loseDisk);
@@ -448,7 +460,7 @@ public final class SimSet implements SimStorage {
     lookAfterCopies();
   }
 
-  /** From now on all members answer: what cannot be read then is not there. */
+  /** Ends all network faults. Data that is unreadable afterwards is lost. */
   public void mendWays() {
     areWaysMended = true;
     ways.mend();

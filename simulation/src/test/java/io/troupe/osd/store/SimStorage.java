@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * What a simulated OSD keeps content in: a disk of its own, or those of a {@link SimSet}. What its
- * store leaves to other threads is done step by step, when the simulator says so.
+ * The storage of a simulated OSD: its own disk, or a {@link SimSet}. The simulator runs the store's
+ * background tasks step by step.
  */
 public interface SimStorage {
   FileObjects open(FileId file) throws StoreFailure;
@@ -14,25 +14,25 @@ public interface SimStorage {
   /** Whether commits wait for {@link #commit}. */
   void hold(boolean commits);
 
-  /** The next commit of the log; false if there is none. */
+  /** Completes the next commit. Returns false if there is none. */
   boolean commit();
 
-  /** The next task for the thread that syncs; false if there is none. */
+  /** Runs the next sync task. Returns false if there is none. */
   boolean runSync();
 
-  /** The next task that nobody waits for; false if there is none. */
+  /** Runs the next background task. Returns false if there is none. */
   boolean runBackground();
 
-  /** Who serves cannot go on: {@link #losePower} is to follow. */
+  /** Whether the serving node has failed, in which case {@link #losePower} must follow. */
   boolean isDead();
 
-  /** Who serves does, and the store is opened anew. */
+  /** Reopens the store after the serving node has lost power. */
   void losePower() throws IOException;
 
-  /** The same where only its process ends. */
+  /** Reopens the store after the serving process has crashed. */
   void kill() throws IOException;
 
-  /** The same where that ends in order, when all owners have left. */
+  /** Reopens the store after a clean shutdown. All files must have been released. */
   void stop() throws IOException;
 
   void pass(Duration time);
@@ -40,13 +40,13 @@ public interface SimStorage {
   /** A write or force fails soon. */
   void failSoon(boolean noSpace);
 
-  /** No data finds room from now on. */
+  /** Makes the disk full for data writes. */
   void fill();
 
-  /** There is room, and nothing is going to fail. */
+  /** Restores free space and cancels all injected faults. */
   void heal();
 
-  /** One copy. */
+  /** The storage of a single OSD. */
   record Single(SimStore store) implements SimStorage {
     @Override
     public FileObjects open(FileId file) throws StoreFailure {

@@ -8,14 +8,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The ways from the master of a set to the others, on one thread: questions and answers get lost,
- * are late, and overtake each other. Who waits for an answer has what is late arrive.
+ * The single-threaded network of a simulated set, which loses, delays and reorders requests and
+ * replies. Waiting for a reply delivers the delayed messages.
  */
 final class SimWays {
-  /** With more on their way a writer would wait, by the clock, for a lane or a buffer. */
+  /**
+   * With more messages in flight, a writer would block in real time on flow control or a buffer.
+   */
   private static final int MOST_LATE = 4;
 
-  /** What a member does about a question. */
+  /** A member's handling of a request. */
   interface Work<T> {
     T run() throws IOException;
   }
@@ -23,7 +25,7 @@ final class SimWays {
   private final Random random;
   private final List<Runnable> late = new ArrayList<>();
 
-  /** Of a hundred questions, and of as many answers. */
+  /** Applies to requests and to replies. */
   private int lossPercent;
 
   private final int latePercent;
@@ -34,7 +36,7 @@ final class SimWays {
     this.latePercent = random.nextInt(3) * 25;
   }
 
-  /** The stage fails where question or answer is lost. */
+  /** Sends a request. The stage fails if the request or its reply is lost. */
   <T> CompletionStage<T> ask(Work<T> work) {
     Answer<T> answer = new Answer<>();
     travel(
@@ -62,7 +64,7 @@ final class SimWays {
     }
   }
 
-  /** One of those that are late; false if there is none. */
+  /** Delivers a random delayed message. Returns false if there is none. */
   boolean arrive() {
     if (late.isEmpty()) {
       return false;
@@ -75,17 +77,16 @@ final class SimWays {
     return late.isEmpty();
   }
 
-  /** Nothing gets lost any more. */
   void mend() {
     lossPercent = 0;
   }
 
-  /** The master is gone, and so is what it has sent. */
+  /** Drops the messages of a master that has failed. */
   void clear() {
     late.clear();
   }
 
-  /** Without a trace of the stack, which would cost more than all else about a message. */
+  /** Has no stack trace, which would cost more than the rest of a message. */
   static final class Unanswered extends IOException {
     private static final long serialVersionUID = 1L;
 

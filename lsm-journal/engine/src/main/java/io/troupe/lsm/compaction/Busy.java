@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The compactions that are in progress. Two may run at the same time when they share no table, and
- * when what they write to the same level cannot overlap. For one thread at a time.
+ * The set of running compactions. Two may run concurrently if they share no input table and their
+ * outputs cannot overlap on the same level. Not thread-safe.
  */
 public final class Busy {
 
@@ -18,13 +18,13 @@ public final class Busy {
   private final Set<Long> tables = new HashSet<>();
   private final List<Output> outputs = new ArrayList<>();
 
-  /** Begins one. */
+  /** Registers a compaction as running. */
   public void begin(Compaction compaction) {
     compaction.inputs().forEach(table -> tables.add(table.number()));
     outputs.add(new Output(compaction, compaction.span()));
   }
 
-  /** Ends one. */
+  /** Unregisters a compaction. */
   public void end(Compaction compaction) {
     compaction.inputs().forEach(table -> tables.remove(table.number()));
     outputs.removeIf(output -> output.of().equals(compaction));
@@ -35,7 +35,7 @@ public final class Busy {
     return tables.contains(table.number());
   }
 
-  /** Whether any of some tables is being compacted. */
+  /** Whether any of the tables is being compacted. */
   public boolean hasAny(List<TableMeta> some) {
     for (TableMeta table : some) {
       if (has(table)) {
@@ -45,7 +45,7 @@ public final class Busy {
     return false;
   }
 
-  /** Whether tables in a span of a level are being written. */
+  /** Whether a running compaction's output overlaps a key range of a level. */
   public boolean writes(int index, int level, Span span) {
     for (Output output : outputs) {
       if (output.of().index() == index
@@ -57,7 +57,7 @@ public final class Busy {
     return false;
   }
 
-  /** How many are in progress. */
+  /** Returns the number of running compactions. */
   public int size() {
     return outputs.size();
   }

@@ -6,14 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What to do with some tables.
+ * A planned compaction.
  *
- * @param kind what is done
+ * @param kind the action
  * @param index id of the index
- * @param level where the upper tables are
- * @param outputLevel where the result goes; the same level when tables are only rid of deletes
- * @param upper tables of that level
- * @param lower tables of the output level that overlap them
+ * @param level the level of the upper tables
+ * @param outputLevel the level of the result; equal to level if only tombstones are purged
+ * @param upper the input tables from level
+ * @param lower the tables of the output level that overlap them
  */
 public record Compaction(
     Kind kind,
@@ -23,29 +23,31 @@ public record Compaction(
     List<TableMeta> upper,
     List<TableMeta> lower) {
 
-  /** What is done with the tables. */
+  /** The action applied to the input tables. */
   public enum Kind {
-    /** They are read, and written as tables of the output level. */
+    /** Merges the inputs into new tables of the output level. */
     MERGE,
-    /** The upper ones change their level; there are no lower ones. */
+    /**
+     * Moves the upper tables without rewriting them (a trivial move). There are no lower tables.
+     */
     MOVE,
-    /** The upper ones go: deletes of ranges cover all of them. There are no lower ones. */
+    /** Drops the upper tables, which range tombstones cover entirely. There are no lower tables. */
     DROP
   }
 
-  /** All tables. */
+  /** Returns the upper and lower tables. */
   public List<TableMeta> inputs() {
     List<TableMeta> inputs = new ArrayList<>(upper);
     inputs.addAll(lower);
     return inputs;
   }
 
-  /** The keys of all tables. */
+  /** Returns the key range of all inputs. */
   public Span span() {
     return Span.around(inputs());
   }
 
-  /** The size of all tables. */
+  /** Returns the total size of the inputs. */
   public long bytes() {
     long bytes = 0;
     for (TableMeta table : upper) {

@@ -14,43 +14,45 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Chooses the next compaction of a version. Pure.
+ * Picks the next compaction of a version, in this order of priority. Pure.
  *
  * <ol>
- *   <li>Tables that deletes of ranges cover are dropped without being read.
- *   <li>Level 0 is merged into the base (see {@link LevelTargets}) when it has {@link
- *       #LEVEL0_TRIGGER} tables, of which one that is mostly deletes counts as two; a level below
- *       when it is larger than its target. What is furthest over goes first.
- *   <li>Tables that are mostly deletes go down though their level is not full: listing what was
- *       emptied has to step over each of them. With nothing below, they are rid of them in place.
+ *   <li>Tables covered by range tombstones are dropped unread.
+ *   <li>Level 0 is merged into the base level (see {@link LevelTargets}) at {@link #LEVEL0_TRIGGER}
+ *       tables; a table of mostly tombstones counts twice. Other levels are compacted when they
+ *       exceed their target. The level furthest over its limit goes first.
+ *   <li>Tables of mostly tombstones are compacted even if their level is not full, because scans
+ *       must skip each tombstone. Bottommost ones are rewritten in place.
  * </ol>
  */
 public final class CompactionPicker {
 
   /**
-   * Tables on level 0 from which on they are merged: fewer would rewrite the base too often, more
-   * would slow reads.
+   * Number of level-0 tables that triggers compaction. Fewer would rewrite the base level too
+   * often; more would slow reads.
    */
   public static final int LEVEL0_TRIGGER = 4;
 
-  /** How much more than one table is merged at once, at most, when it costs nothing else. */
+  /** Maximum number of upper tables after adding neighbours that cause no extra overlap. */
   private static final int MAX_UPPER_TABLES = 8;
 
-  /** A table with fewer deletes than one in so many moves to the last level as it is. */
+  /**
+   * A table with at least this many entries per tombstone moves to the bottom without a rewrite.
+   */
   private static final int FEW_DELETES = 10;
 
-  /** The deletes of ranges in the tables of an index. */
+  /** Supplies the range tombstones in an index's tables. */
   public interface Ranges {
     RangeTombstones of(int index) throws IOException;
   }
 
   /**
-   * What a choice depends on besides the version.
+   * The picker's inputs other than the version.
    *
    * @param snapshots pinned sequence numbers, ascending
-   * @param pressed the disk is nearly full: whatever has deletes goes down, so that they free what
-   *     they hide
-   * @param ranges asked when tables have any
+   * @param pressed whether the disk is nearly full, in which case every table with tombstones is
+   *     compacted to free space
+   * @param ranges queried only if tables have range tombstones
    */
   public record Circumstances(long[] snapshots, boolean pressed, Ranges ranges) {}
 
@@ -60,15 +62,17 @@ public final class CompactionPicker {
   private final long tableBytes;
 
   /**
-   * @param memtableBytes about the size of a table of level 0
-   * @param tableBytes size at which a merge starts the next table
+   * Creates a picker.
+   *
+   * @param memtableBytes approximate size of a level-0 table
+   * @param tableBytes target size of an output table
    */
   public CompactionPicker(long memtableBytes, long tableBytes) {
     this.batchBytes = LEVEL0_TRIGGER * memtableBytes;
     this.tableBytes = tableBytes;
   }
 
-  /** The compaction that is needed most and can run now; none when the tree is in shape. */
+  /** Returns the most urgent compaction that can run now, if any. */
   public Optional<Compaction> pick(Version version, Busy busy, Circumstances circumstances)
       throws IOException {
     for (int index = 0; index < version.indexCount(); index++) {
@@ -77,10 +81,10 @@ public final class CompactionPicker {
         return drop;
       }
     }
-    var waiting = new BitSet(); // indices whose level 0 has to wait for the base
+    var waiting = new BitSet(); // indices whose level 0 is waiting for the base level
     for (Due due : due(version, busy)) {
       if (waiting.get(due.index()) && due.level() == base(version, due.index())) {
-        continue; // else level 0 might wait forever
+        continue; // otherwise level 0 could starve
       }
       Optional<Compaction> picked = at(version, busy, due);
       if (picked.isPresent()) {
@@ -99,7 +103,7 @@ public final class CompactionPicker {
     return Optional.empty();
   }
 
-  /** About how many bytes have to be merged until the tree is in shape. */
+  /** Estimates the bytes to compact until every level meets its target. */
   public long pendingBytes(Version version) {
     long pending = 0;
     for (int index = 0; index < version.indexCount(); index++) {
@@ -121,7 +125,7 @@ public final class CompactionPicker {
     return pending;
   }
 
-  /** The tables of the level below the output that a compaction has to mind. */
+  /** Returns the tables that overlap a compaction, one level below its output. */
   public static List<TableMeta> grandparents(Version version, Compaction compaction) {
     int below = compaction.outputLevel() + 1;
     return below < Version.LEVELS
@@ -129,7 +133,7 @@ public final class CompactionPicker {
         : List.of();
   }
 
-  // ---- tables that are covered
+  // ---- tables covered by range tombstones
 
   private static Optional<Compaction> covered(
       Version version, Busy busy, int index, Circumstances circumstances) throws IOException {
@@ -164,7 +168,8 @@ public final class CompactionPicker {
   }
 
   /**
-   * The first snapshot that sees anything from a sequence number on: it must see the delete too.
+   * Returns the oldest snapshot at or after {@code lowest}. A table can be dropped only if that
+   * snapshot also sees the tombstone.
    */
   private static long firstReader(long[] snapshots, long lowest) {
     int at = Arrays.binarySearch(snapshots, lowest);
@@ -209,7 +214,9 @@ public final class CompactionPicker {
         : down(version, busy, due.index(), due.level());
   }
 
-  /** All of level 0, into the base: none of it may be newer than what stays. */
+  /**
+   * Compacts all of level 0 into the base level, so that no newer table ends up below an older one.
+   */
   private Optional<Compaction> level0(Version version, Busy busy, int index) {
     List<TableMeta> upper = version.level(index, 0);
     if (busy.hasAny(upper)) {
@@ -224,9 +231,8 @@ public final class CompactionPicker {
   }
 
   /**
-   * Of a level, the table that drags the fewest bytes of the next one along, for its own size;
-   * deletes count as if they were larger, since they free what they meet. Neighbours that drag
-   * nothing more along go with it.
+   * Picks the table with the least overlap in the next level relative to its size. Tombstones
+   * inflate that size, because they free space. Neighbours that add no overlap are included.
    */
   private Optional<Compaction> down(Version version, Busy busy, int index, int level) {
     List<TableMeta> tables = version.level(index, level);
@@ -273,7 +279,7 @@ public final class CompactionPicker {
         busy);
   }
 
-  /** Whether more tables drag along just the same. */
+  /** Whether the expanded inputs are idle and overlap exactly the same lower tables. */
   private static boolean joins(
       Version version,
       Busy busy,
@@ -285,7 +291,7 @@ public final class CompactionPicker {
         && version.overlapping(index, level + 1, Span.around(upper)).equals(lower);
   }
 
-  // ---- deletes
+  // ---- tombstones
 
   private Optional<Compaction> deletes(
       Version version, Busy busy, int index, Circumstances circumstances) {
@@ -331,7 +337,7 @@ public final class CompactionPicker {
     }
     long[] snapshots = circumstances.snapshots();
     boolean seen = snapshots.length > 0 && snapshots[0] < table.highestSequence();
-    return seen // some of the deletes would stay, and the table be picked again
+    return seen // some tombstones would remain, and the table would be picked again
         ? Optional.empty()
         : admissible(new Compaction(Kind.MERGE, index, level, level, upper, List.of()), busy);
   }
@@ -344,11 +350,11 @@ public final class CompactionPicker {
     return 2 * (table.tombstones() + table.ranges()) > table.entries() + table.ranges();
   }
 
-  // ---- what they share
+  // ---- shared helpers
 
   /**
-   * Tables that overlap nothing change their level, unless they would be rid of deletes there, or
-   * one would overlap so much of the next level that it had better be cut.
+   * Plans a trivial move of non-overlapping tables, unless a rewrite would purge tombstones or
+   * split a table that overlaps too many grandparents.
    */
   private Compaction movedOrMerged(
       Version version, int index, int level, int output, List<TableMeta> upper) {
@@ -374,7 +380,7 @@ public final class CompactionPicker {
         : Optional.of(compaction);
   }
 
-  /** Whether no level below one has anything in the range of some tables. */
+  /** Whether no deeper level overlaps the tables' key range. */
   private static boolean bottom(Version version, int index, int level, List<TableMeta> tables) {
     Span span = Span.around(tables);
     for (int below = level + 1; below < Version.LEVELS; below++) {

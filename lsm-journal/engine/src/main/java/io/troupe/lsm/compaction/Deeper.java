@@ -7,14 +7,14 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Whether tables below a level may have versions of a key: if not, a delete has nothing left to
- * hide. Asked for keys in ascending order, of one version. For one thread.
+ * Checks whether lower levels of a version may contain a key; if not, its tombstone can be dropped.
+ * Query keys in ascending order. Not thread-safe.
  */
 public final class Deeper {
 
-  /** Knows more of a table than its bounds. */
+  /** A membership test more precise than a table's key range, such as its Bloom filter. */
   public interface Filter {
-    /** Whether a table may have versions of a key, which is the start of an array. */
+    /** Whether a table may contain the key in the first {@code length} bytes of the array. */
     boolean mayHave(long table, byte[] key, int length) throws IOException;
   }
 
@@ -25,7 +25,9 @@ public final class Deeper {
   private final int[] at = new int[Version.LEVELS];
 
   /**
-   * @param below the level above the first one to look at; -1 for all
+   * Creates a checker.
+   *
+   * @param below only levels deeper than this one are searched; -1 for all
    */
   public Deeper(Version version, int index, int below, Filter filter) {
     this.version = version;
@@ -34,7 +36,7 @@ public final class Deeper {
     this.filter = filter;
   }
 
-  /** Whether any table below may have a version of the key, which is the start of an array. */
+  /** Whether a lower level may contain the key in the first {@code length} bytes of the array. */
   boolean mayHave(byte[] key, int length) throws IOException {
     for (int level = below + 1; level < Version.LEVELS; level++) {
       List<TableMeta> tables = version.level(index, level);
@@ -59,7 +61,10 @@ public final class Deeper {
     return false;
   }
 
-  /** Whether any table below has keys from one up to, but without, another. */
+  /**
+   * Whether a lower level overlaps the range from {@code from}, inclusive, to {@code to},
+   * exclusive.
+   */
   boolean overlaps(byte[] from, byte[] to) {
     var span = new Span(from, to, true);
     for (int level = below + 1; level < Version.LEVELS; level++) {

@@ -3,20 +3,20 @@ package io.troupe.lsm.compaction;
 import io.troupe.lsm.version.Version;
 
 /**
- * How large each level of an index should be. Pure.
+ * Computes the target size of each level of an index. Pure.
  *
- * <p>Counted from below: the last level has nearly everything, each one above it a tenth of the
- * next, so that what is out of date takes a ninth of the whole at most. Level 0 is merged into the
- * <em>base</em>, the lowest level that is not much larger than what a merge of level 0 brings; the
- * levels between are empty. A level of its own between level 0 and a base that is up to {@link
- * #BASE_BATCHES} times such a merge would be rewritten as often as it saves.
+ * <p>Targets are derived bottom-up. The last level holds nearly all data and each level above it a
+ * tenth of the next, so obsolete data is at most a ninth of the total. Level 0 is compacted into
+ * the <em>base level</em>, the deepest one whose target is at most {@link #BASE_BATCHES} times a
+ * level-0 compaction. The levels in between stay empty, because using them would cost as many
+ * rewrites as it saves.
  */
 public final class LevelTargets {
 
   /** How much larger each level is than the one above. */
   static final int FANOUT = 10;
 
-  /** How many merges of level 0 the base holds, at most. */
+  /** Maximum size of the base level, in level-0 compactions. */
   static final int BASE_BATCHES = 5;
 
   private static final int BOTTOM = Version.LEVELS - 1;
@@ -25,7 +25,9 @@ public final class LevelTargets {
   private final int base;
 
   /**
-   * @param batchBytes what a merge of level 0 brings
+   * Computes the targets.
+   *
+   * @param batchBytes the input size of one level-0 compaction
    */
   LevelTargets(Version version, int index, long batchBytes) {
     long largest = batchBytes;
@@ -43,7 +45,7 @@ public final class LevelTargets {
       }
       target /= FANOUT;
     }
-    // Never past tables: what comes from level 0 is newer than they are.
+    // Never skip a non-empty level: data from level 0 is newer than its tables.
     base = Math.min(first, wanted);
   }
 
@@ -52,7 +54,7 @@ public final class LevelTargets {
     return base;
   }
 
-  /** The size from which on a level is too large. The last one never is. */
+  /** Returns the size above which a level needs compaction. The last level is unbounded. */
   public long target(int level) {
     return level == BOTTOM ? Long.MAX_VALUE : targets[level];
   }

@@ -4,15 +4,16 @@ import io.troupe.lsm.version.TableMeta;
 import java.util.List;
 
 /**
- * Where the tables that a merge writes end. Asked in ascending order of keys, for one merge. Pure.
+ * Chooses the boundaries between the output tables of one compaction. Query keys in ascending
+ * order. Does no I/O.
  *
- * <p>A table ends when it is large; when it is half as large and a table of the level below its own
- * ends, so that later merges drag along fewer tables; and when it overlaps so much of that level
- * that to merge it would take long.
+ * <p>A table ends at the target size; at a grandparent boundary once it has half that size, which
+ * reduces overlap in later compactions; or when it overlaps so many grandparents that compacting it
+ * would be slow.
  */
 public final class OutputCuts {
 
-  /** How many full tables of the level below its own a table may overlap. */
+  /** Maximum grandparent overlap of an output table, in full-sized tables. */
   static final int MAX_OVERLAP_TABLES = 10;
 
   private final List<TableMeta> grandparents;
@@ -21,21 +22,23 @@ public final class OutputCuts {
   private long overlap;
 
   /**
-   * @param grandparents tables of the level below the output, in order
+   * Creates the policy for one compaction.
+   *
+   * @param grandparents tables of the level below the output, in key order
    */
   public OutputCuts(List<TableMeta> grandparents, long tableBytes) {
     this.grandparents = grandparents;
     this.tableBytes = tableBytes;
   }
 
-  /** Everything into one table. */
+  /** Returns a policy that writes everything into one table. */
   public static OutputCuts none() {
     return new OutputCuts(List.of(), Long.MAX_VALUE);
   }
 
   /**
-   * Whether a table that has that many bytes (0: none was started) ends in front of a key, which is
-   * the start of an array and greater than all in the table.
+   * Whether the current table, of size {@code bytes} (0 if none is open), should end before a key.
+   * The key is the first {@code length} bytes of the array and exceeds all keys in the table.
    */
   public boolean before(byte[] key, int length, long bytes) {
     boolean crossed = false;

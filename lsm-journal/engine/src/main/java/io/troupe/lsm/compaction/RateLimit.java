@@ -1,25 +1,25 @@
 package io.troupe.lsm.compaction;
 
 /**
- * How fast tables are written: a token bucket whose rate follows the backlog. Pure; for one thread
- * at a time.
+ * A token bucket for table writes whose rate follows the pending compaction bytes. Does no I/O. Not
+ * thread-safe.
  *
- * <p>A small backlog is worked off gently, so that syncs of the log seldom wait behind tables; a
- * growing one faster in proportion, before writers have to be slowed down. Flushes never wait, for
- * writers would wait with them; merges wait for what flushes took.
+ * <p>With little work pending the rate is low, so that log syncs rarely wait behind table writes.
+ * It rises in proportion to the pending work, before writers must be throttled. Flushes consume
+ * tokens but never wait, because that would stall writers.
  */
 public final class RateLimit {
 
-  /** What merges get at least: little enough to leave most of a slow disk to others. */
+  /** Minimum compaction rate, low enough to leave most of a slow disk's bandwidth free. */
   static final long MIN_BYTES_PER_SECOND = 64L << 20;
 
-  /** In what time the backlog would be written at the rate that it sets. */
+  /** The rate is set to clear the pending bytes in this time. */
   private static final double BACKLOG_SECONDS = 0.5;
 
-  /** What may be written at once after a pause. */
+  /** Capacity of the bucket. */
   static final long BURST_BYTES = 2L << 20;
 
-  /** What a flush may take in advance, at most: otherwise a long one would stop merges. */
+  /** Maximum token debt from flushes, so that a long flush cannot halt compaction. */
   private static final long MAX_DEBT_BYTES = 8L << 20;
 
   private double tokens = BURST_BYTES;
@@ -30,17 +30,17 @@ public final class RateLimit {
     this.at = nowNanos;
   }
 
-  /** A flush wrote. */
+  /** Charges the bytes written by a flush. */
   public void flushed(long bytes, long nowNanos) {
     refill(nowNanos);
     tokens = Math.max(tokens - bytes, Math.min(tokens, -MAX_DEBT_BYTES));
   }
 
   /**
-   * A merge wrote.
+   * Charges the bytes written by a compaction.
    *
-   * @param backlogBytes what merges have to do
-   * @return for how many nanoseconds it has to pause
+   * @param backlogBytes pending compaction bytes
+   * @return the nanoseconds for which the caller must pause
    */
   public long merged(long bytes, long backlogBytes, long nowNanos) {
     refill(nowNanos);

@@ -10,17 +10,15 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
 /**
- * What a merge writes of the versions that it reads, in order: keys ascending, the newest version
- * first. Pure.
+ * The compaction iterator: drops the versions that no reader can see. Entries are ordered by
+ * ascending key, newest version first. Pure.
  *
- * <p>Snapshots cut the sequence numbers into strata; whoever reads sees the newest version of a key
- * in its stratum or below. So of each stratum the newest version is kept, unless a delete of a
- * range in the same stratum covers it. Changes of a counter in one stratum are added up, with the
- * value that they change when it is in that stratum too; across a snapshot nothing is added. A
- * delete in the lowest stratum hides nothing but what this merge drops, when nothing deeper has the
- * key.
+ * <p>Snapshots divide the sequence numbers into stripes, and a reader sees the newest version in or
+ * below its stripe. The filter therefore keeps the newest version per stripe, unless a range
+ * tombstone in that stripe covers it. Counter deltas and their base value are summed only within a
+ * stripe. A tombstone in the oldest stripe is dropped if no lower level has the key.
  *
- * <p>A version that is kept is looked at in place; only sums have memory of their own.
+ * <p>Retained versions are read in place; only sums use a separate buffer.
  */
 public final class VersionFilter implements EntryCursor {
 
@@ -30,21 +28,23 @@ public final class VersionFilter implements EntryCursor {
   private final Deeper deeper;
   private final MemorySegment sum = MemorySegment.ofArray(new byte[Delta.BYTES]);
 
-  private byte[] key = new byte[64]; // of the group of versions that is being read
-  private int keyLength; // none before the first: keys have at least one byte
+  private byte[] key = new byte[64]; // key of the current group of versions
+  private int keyLength; // 0 initially, which matches no key
   private int stratum;
   private boolean complete; // the rest of the group is hidden
-  private boolean ahead; // the source stands on a version that was not looked at
+  private boolean ahead; // the source is on an unprocessed version
 
-  private boolean summed; // what is under the cursor is a sum, and not what the source has
+  private boolean summed; // the current entry is a sum, not the source's entry
   private byte summedKind;
   private long summedSequence;
 
   /**
-   * @param source the versions; closed with this
+   * Creates a filter.
+   *
+   * @param source the input versions; closed with this filter
    * @param snapshots pinned sequence numbers, ascending
-   * @param ranges the deletes of ranges of the tables that are merged
-   * @param deeper what lies below the result
+   * @param ranges the range tombstones of the input tables
+   * @param deeper the levels below the output
    */
   public VersionFilter(
       EntryCursor source, long[] snapshots, RangeTombstones ranges, Deeper deeper) {
@@ -54,7 +54,7 @@ public final class VersionFilter implements EntryCursor {
     this.deeper = deeper;
   }
 
-  /** Which deletes of ranges a merge writes of those that it read. */
+  /** Returns the input range tombstones that the output must keep. */
   public static RangeTombstones ranges(RangeTombstones read, long[] snapshots, Deeper deeper) {
     return read.keeping(
         (from, to, descending) -> {
@@ -103,7 +103,7 @@ public final class VersionFilter implements EntryCursor {
     return false;
   }
 
-  /** Adds up a change of a counter with the versions below it that belong to its stratum. */
+  /** Sums a counter delta with the older versions in its stripe. */
   private void add() throws IOException {
     long total = Delta.at(source.valueMemory(), source.valueOffset());
     summedSequence = source.sequence();
@@ -113,7 +113,7 @@ public final class VersionFilter implements EntryCursor {
       more = source.next();
       if (!more || !isSameKey()) {
         if (!deeper.mayHave(key, keyLength)) {
-          summedKind = Kind.PUT; // there is nothing to be added to
+          summedKind = Kind.PUT; // no base value exists
         }
         break;
       }
@@ -129,7 +129,7 @@ public final class VersionFilter implements EntryCursor {
           total += Delta.at(source.valueMemory(), source.valueOffset());
           summedKind = Kind.PUT;
         } else {
-          complete = false; // no counter: it stays, and who reads is told
+          complete = false; // not a counter: keep it, so that point reads report the error
         }
         break;
       }
@@ -153,7 +153,9 @@ public final class VersionFilter implements EntryCursor {
     keyLength = length;
   }
 
-  /** Whether a delete of a range, seen by all who see the version, is newer than it. */
+  /**
+   * Whether a newer range tombstone hides the current version from every reader that could see it.
+   */
   private boolean isCovered(int at) {
     if (ranges.isEmpty()) {
       return false;

@@ -1,6 +1,7 @@
 /**
- * What to merge ({@link io.troupe.lsm.compaction.CompactionPicker}) and what of it to keep ({@link
- * io.troupe.lsm.compaction.VersionFilter}): decisions only, no files.
+ * Compaction policy, without I/O: which tables to compact ({@link
+ * io.troupe.lsm.compaction.CompactionPicker}) and which entries to keep ({@link
+ * io.troupe.lsm.compaction.VersionFilter}).
  */
 @NullMarked
 package io.troupe.lsm.compaction;

@@ -11,10 +11,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A directory taken by this process, by a lock on a file in it. The system drops such a lock when
- * the process ends, and also when the process closes any other descriptor of the file: so the file
- * must not even be opened while this process has it locked, and what this process has locked is
- * known to the process, not to whoever asks.
+ * Locks a directory with a POSIX lock on a file in it. The kernel drops the lock when the process
+ * exits, but also when it closes any other descriptor of that file. A process-wide set of locked
+ * directories therefore prevents the file from being opened twice.
  */
 final class DirectoryLock implements Closeable {
 
@@ -31,9 +30,9 @@ final class DirectoryLock implements Closeable {
   }
 
   /**
-   * Takes a directory, alone, or together with others who only read.
+   * Locks a directory.
    *
-   * @param shared for reading only; the lock file has to be there
+   * @param shared true for a read-only shared lock, which requires an existing lock file
    */
   static DirectoryLock take(Path path, boolean shared) throws IOException {
     Path directory = path.toRealPath();

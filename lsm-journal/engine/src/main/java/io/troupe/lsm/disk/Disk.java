@@ -5,35 +5,35 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The directory of a store: files with flat names. Creations, renames and deletions are durable
- * after {@link #sync}, contents after {@link DiskFile#force}. Thread-safe. A full disk is told by
- * {@link NoSpaceException}.
+ * A store's flat directory of files. Creations, renames and deletions are durable after {@link
+ * #sync}, contents after {@link DiskFile#force}. A full disk causes {@link NoSpaceException}.
+ * Thread-safe.
  */
 public interface Disk {
 
-  /** A new, empty file, open for reading and writing. Fails when there is one of that name. */
+  /** Creates an empty file, open for reading and writing. Fails if it exists. */
   DiskFile create(String name) throws IOException;
 
-  /** An existing file, open for reading and writing. */
+  /** Opens an existing file for reading and writing. */
   DiskFile open(String name) throws IOException;
 
   /**
-   * As {@link #create}, for a file that is written and synced from direct buffers by threads that
-   * may be interrupted: that does not end the file.
+   * Like {@link #create}, but for a file that is written from direct buffers and must stay open if
+   * a writing thread is interrupted.
    */
   default DiskFile createLog(String name) throws IOException {
     return create(name);
   }
 
-  /** As {@link #open}, for a file of {@link #createLog}. */
+  /** Like {@link #open}, with the behaviour of {@link #createLog}. */
   default DiskFile openLog(String name) throws IOException {
     return open(name);
   }
 
-  /** Renames, replacing what has the new name. Files stay open across it. */
+  /** Renames a file, replacing any existing target. Open handles stay valid. */
   void rename(String from, String to) throws IOException;
 
-  /** Deletes; no error when there is none of that name. Open files go on to be readable. */
+  /** Deletes a file if it exists. Open handles stay readable. */
   void delete(String name) throws IOException;
 
   /** The names of all files. */
@@ -45,17 +45,17 @@ public interface Disk {
   /** How many bytes can still be written. */
   long freeBytes() throws IOException;
 
-  /** How many bytes the file system has in all. */
+  /** Returns the capacity of the file system. */
   long totalBytes() throws IOException;
 
   /**
-   * Makes a file, which is not written to any more, appear under its name in another directory too;
-   * durable after a {@link #sync} of that one.
+   * Hard-links an immutable file into another directory under the same name. The link is durable
+   * after the target's {@link #sync}.
    *
-   * @return false when that is not possible, as between file systems: then it has to be copied
+   * @return false if linking is impossible, as between file systems; the caller must then copy
    */
   boolean link(String name, Disk target) throws IOException;
 
-  /** Takes the directory for this process until closed. */
+  /** Locks the directory for this process until the result is closed. */
   Closeable lock() throws IOException;
 }

@@ -9,12 +9,12 @@ import java.nio.ByteBuffer;
  */
 public interface DiskFile extends Closeable {
 
-  /** Writes all of the buffer at an offset, growing the file when it ends there. */
+  /** Writes the whole buffer at an offset, extending the file if necessary. */
   void write(long offset, ByteBuffer source) throws IOException;
 
   /**
-   * As {@link #write}, past the system's memory where that can be: for large pieces in whole,
-   * aligned pages that nobody reads soon. It waits for the disk, and takes little of a processor.
+   * Like {@link #write}, but uses direct I/O if possible. Meant for large, page-aligned writes that
+   * will not be read soon. Waits for the disk and uses little CPU.
    */
   default void writeThrough(long offset, ByteBuffer source) throws IOException {
     write(offset, source);
@@ -24,31 +24,28 @@ public interface DiskFile extends Closeable {
   int read(long offset, ByteBuffer target) throws IOException;
 
   /**
-   * Makes the contents durable. A failure means that it is unknown what is: it is never to be tried
-   * again.
+   * Makes the contents durable. After a failure their durability is unknown, and the call must
+   * never be retried.
    */
   void force() throws IOException;
 
   /**
-   * Starts to write out a part of what was written, so that the next {@link #force} has less to
-   * wait for. A hint: promises nothing, and what fails of it is told by {@code force}.
+   * Starts write-back of a range, to shorten the next {@link #force}. Only a hint; errors are
+   * reported by {@link #force}.
    */
   default void writeOut(long offset, long bytes) {}
 
-  /** Lets the system forget a part, so that the next read asks the disk itself. A hint. */
+  /** Evicts a range from the page cache, so that the next read goes to disk. Only a hint. */
   default void forget(long offset, long bytes) {}
 
-  /**
-   * Gives a part back to the disk, where that can; it reads as zeros then. A failure costs room and
-   * nothing else.
-   */
+  /** Punches a hole if supported; the range then reads as zeros. A failure only wastes space. */
   default void punch(long offset, long bytes) throws IOException {}
 
   /**
-   * Takes the disk's room for the first so many bytes, which are still to be written: writing them
-   * does not meet a full disk then. The size stays.
+   * Preallocates the first {@code bytes} bytes, so that writing them cannot run out of space. The
+   * file size is unchanged.
    *
-   * @return false when the file system cannot do that; nothing is taken then
+   * @return false if the file system does not support preallocation; nothing is allocated then
    */
   default boolean reserve(long bytes) throws IOException {
     return false;
@@ -56,6 +53,6 @@ public interface DiskFile extends Closeable {
 
   long size() throws IOException;
 
-  /** Cuts the file. */
+  /** Truncates the file. */
   void truncate(long size) throws IOException;
 }

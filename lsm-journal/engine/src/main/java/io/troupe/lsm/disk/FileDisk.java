@@ -15,7 +15,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A directory of the file system. */
+/** A {@link Disk} backed by a local directory. */
 public final class FileDisk implements Disk {
 
   private final Path directory;
@@ -28,15 +28,15 @@ public final class FileDisk implements Disk {
     this.readOnly = readOnly;
   }
 
-  /** The directory, created when it is not there, durably. */
+  /** Opens a directory, creating it durably if it is missing. */
   public static FileDisk in(Path directory) throws IOException {
     createDurably(directory.toAbsolutePath());
     return new FileDisk(directory, Files.getFileStore(directory), false);
   }
 
   /**
-   * The directory as it is: whatever would change it fails, and its lock is shared with others who
-   * only read.
+   * Opens an existing directory read-only. Modifications fail, and the lock is shared with other
+   * readers.
    */
   public static FileDisk readOnly(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
@@ -123,8 +123,8 @@ public final class FileDisk implements Disk {
   }
 
   /**
-   * Creates what is missing of a path and syncs each parent: a store whose directory is lost with
-   * the power is lost, however well its files were synced.
+   * Creates the missing directories of a path and syncs each parent. Otherwise power loss could
+   * remove the directory, including its synced files.
    */
   private static void createDurably(Path directory) throws IOException {
     Path parent = directory.getParent();
@@ -216,7 +216,7 @@ public final class FileDisk implements Disk {
       }
     }
 
-    /** Where that fails the usual way tells why. */
+    /** Falls back to a buffered write, which reports any real error. */
     @Override
     public void writeThrough(long offset, ByteBuffer source) throws IOException {
       if (mayWrite

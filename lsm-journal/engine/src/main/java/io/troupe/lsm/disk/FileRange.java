@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.OptionalInt;
 
 /**
- * What Linux can do with a range of a file and Java cannot.
+ * Linux system calls on file ranges that Java does not expose.
  *
  * @see <a href="https://man7.org/linux/man-pages/man2/fallocate.2.html">fallocate(2)</a>
  * @see <a
@@ -24,7 +24,7 @@ final class FileRange {
   private static final int O_WRONLY = 1;
   private static final int O_CLOEXEC = 02000000;
 
-  /** Each kind of processor has its own number for it. */
+  /** The flag's value depends on the architecture. */
   private static final OptionalInt O_DIRECT =
       switch (System.getProperty("os.arch")) {
         case "amd64" -> OptionalInt.of(040000);
@@ -71,9 +71,9 @@ final class FileRange {
   }
 
   /**
-   * Punches a range out, which gives it back to the file system.
+   * Deallocates a range.
    *
-   * @return false if the file system cannot, which costs space and nothing else
+   * @return false if the file system cannot, which only wastes space
    */
   static boolean punch(Path file, long offset, long length) {
     return call(
@@ -81,10 +81,10 @@ final class FileRange {
   }
 
   /**
-   * Begins to write a range out, and neither waits for that nor makes anything durable. What fails
-   * then is told by the next sync of whoever had the file open before.
+   * Starts write-back of a range, without waiting or making it durable. Errors are reported by the
+   * next sync on a descriptor that was already open.
    *
-   * @return false if it could not be begun, which costs time and nothing else
+   * @return false if write-back was not started, which only costs time
    */
   static boolean beginWriteOut(Path file, long offset, long length) {
     return call(
@@ -92,9 +92,9 @@ final class FileRange {
   }
 
   /**
-   * Lets the system forget what it has of a range in memory, but for what is still to be written.
+   * Evicts a range's clean pages from the page cache.
    *
-   * @return false if it could not be asked
+   * @return false if the call failed
    */
   static boolean forget(Path file, long offset, long length) {
     return call(
@@ -102,10 +102,10 @@ final class FileRange {
   }
 
   /**
-   * Hands bytes to the disk itself, and waits for it; a sync still has to follow.
+   * Writes with direct I/O and waits for the disk. A sync is still required.
    *
-   * @return false where the file system cannot, where memory or range are not aligned as the disk
-   *     wants them, or where it failed: some of it may be written then
+   * @return false if direct I/O is unsupported, the memory or range is misaligned, or the write
+   *     failed; part of the data may have been written
    */
   static boolean writeDirectly(Path file, long offset, MemorySegment bytes) {
     long length = bytes.byteSize();

@@ -20,9 +20,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * A file that threads of callers write and sync. A channel is closed when a thread that uses it is
- * interrupted, and then hides how the system call ended: whoever interrupts a caller would end the
- * store. System calls of our own know nothing of interruption.
+ * A log file that callers' threads write and sync through native system calls. A {@code
+ * FileChannel} closes if its thread is interrupted, and hides the outcome of the call, so
+ * interrupting a caller would fail the store.
  *
  * @see <a href="https://man7.org/linux/man-pages/man2/pwrite.2.html">pwrite(2)</a>
  * @see <a href="https://man7.org/linux/man-pages/man2/fdatasync.2.html">fdatasync(2)</a>
@@ -54,7 +54,7 @@ final class LogFile implements DiskFile {
           Linker.Option.captureCallState("errno"));
   private static final MethodHandle PWRITE =
       handle(
-          "pwrite", // the offset has 64 bits on 64-bit Linux; musl has no other name for it
+          "pwrite", // off_t has 64 bits on 64-bit Linux, and musl lacks pwrite64
           FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG),
           Linker.Option.captureCallState("errno"));
   private static final MethodHandle FDATASYNC =
@@ -75,10 +75,10 @@ final class LogFile implements DiskFile {
       handle("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
 
   private final String name;
-  private final FileChannel channel; // for what a log does seldom, and on threads of its own
+  private final FileChannel channel; // for rare operations on the store's own threads
   private final int descriptor;
   private final MemorySegment state =
-      NativeMemory.segment(STATE.byteSize(), STATE.byteAlignment()); // of the one writer
+      NativeMemory.segment(STATE.byteSize(), STATE.byteAlignment()); // errno of the single writer
   private boolean closed;
 
   private LogFile(String name, FileChannel channel, int descriptor) {
@@ -159,7 +159,7 @@ final class LogFile implements DiskFile {
       return;
     }
     try {
-      // It neither waits nor takes an error from the sync to come.
+      // This call does not wait, and does not consume an error that the next sync must report.
       int ignored =
           (int) SYNC_FILE_RANGE.invokeExact(descriptor, offset, bytes, SYNC_FILE_RANGE_WRITE);
     } catch (Throwable e) {
@@ -221,7 +221,7 @@ final class LogFile implements DiskFile {
 
   private void checkOpen() throws IOException {
     if (closed) {
-      throw new IOException(name + " is closed"); // the number may be another file's by now
+      throw new IOException(name + " is closed"); // the descriptor may have been reused
     }
   }
 

@@ -14,8 +14,8 @@ public final class NoSpaceException extends IOException {
   }
 
   /**
-   * The failure of an operation on a file, as this exception where it means a full disk. The JDK
-   * tells that by the text of strerror only, and does not say which file it was.
+   * Converts a disk-full error to this exception, and adds the file name to plain I/O errors. The
+   * JDK identifies the cause only by the strerror text and omits the file.
    */
   public static IOException translated(String file, IOException e) {
     String message = String.valueOf(e.getMessage());

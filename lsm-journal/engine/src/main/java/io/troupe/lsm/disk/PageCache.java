@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * What a process finds in a file may be in the page cache alone, and no sync bring it to the disk:
- * when one fails, Linux tells that once and takes the pages for written. Whoever reads them after
- * that, a process that was started anew, cannot know, and must not build upon them as they are.
+ * Makes data durable that may exist only in the page cache. After a failed fsync, Linux reports the
+ * error once and marks the pages clean, so no later sync writes them. A restarted process can read
+ * those pages but cannot detect this, so it must rewrite them before relying on them.
  */
 public final class PageCache {
 
@@ -15,8 +15,8 @@ public final class PageCache {
   private PageCache() {}
 
   /**
-   * Makes a part of a file durable, whatever became of earlier syncs, by writing the same bytes
-   * again. A crash meanwhile changes nothing.
+   * Makes a range durable, regardless of earlier sync failures, by rewriting the same bytes.
+   * Crash-safe.
    */
   public static void writeAgain(DiskFile file, long from, long to) throws IOException {
     ByteBuffer piece = ByteBuffer.allocate((int) Math.min(PIECE_BYTES, Math.max(0, to - from)));

@@ -3,14 +3,14 @@ package io.troupe.lsm.disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Small files that are written and read as a whole. */
+/** Reads and atomically replaces small files. */
 public final class WholeFile {
 
-  private static final String NEW = ".tmp"; // what is left of it, the next open deletes
+  private static final String NEW = ".tmp"; // leftovers are deleted at the next open
 
   private WholeFile() {}
 
-  /** All that a file has. */
+  /** Reads an entire file. */
   public static ByteBuffer read(Disk disk, String name) throws IOException {
     try (DiskFile file = disk.open(name)) {
       ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
@@ -19,7 +19,7 @@ public final class WholeFile {
     }
   }
 
-  /** Puts a file in the place of the one of that name, if any; durable, and never there in part. */
+  /** Creates or replaces a file atomically and durably. */
   public static void replace(Disk disk, String name, ByteBuffer bytes) throws IOException {
     String fresh = name + NEW;
     disk.delete(fresh);

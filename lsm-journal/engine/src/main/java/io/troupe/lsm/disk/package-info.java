@@ -1,7 +1,7 @@
 /**
- * The one seam between the engine and the file system. Every byte that the engine stores goes
- * through {@link io.troupe.lsm.disk.Disk}, so that tests can put a disk under it that loses, tears
- * and reorders what was not synced.
+ * The engine's only interface to the file system. All I/O goes through {@link
+ * io.troupe.lsm.disk.Disk}, so that tests can substitute a disk that loses, tears and reorders
+ * unsynced writes.
  */
 @NullMarked
 package io.troupe.lsm.disk;

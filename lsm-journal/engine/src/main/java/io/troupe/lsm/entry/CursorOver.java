@@ -3,7 +3,7 @@ package io.troupe.lsm.entry;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/** Another cursor, as it is; who extends it says what is different. */
+/** A forwarding cursor. Subclasses override the methods whose behaviour differs. */
 public abstract class CursorOver implements EntryCursor {
 
   protected final EntryCursor source;

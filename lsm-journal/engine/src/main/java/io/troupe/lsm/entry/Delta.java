@@ -4,10 +4,10 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/** The eight bytes of a counter, and of a change of one: a number, big-endian. */
+/** Encodes counters and counter deltas as eight big-endian bytes. */
 public final class Delta {
 
-  /** How long such a value is. */
+  /** The length of an encoded counter. */
   public static final int BYTES = Long.BYTES;
 
   private static final ValueLayout.OfLong LONG =
@@ -15,7 +15,7 @@ public final class Delta {
 
   private Delta() {}
 
-  /** The number at an offset. */
+  /** Reads the number at an offset. */
   public static long at(MemorySegment memory, long offset) {
     return memory.get(LONG, offset);
   }
@@ -25,7 +25,7 @@ public final class Delta {
     memory.set(LONG, offset, number);
   }
 
-  /** A number as a value. */
+  /** Encodes a number as a value. */
   public static byte[] value(long number) {
     byte[] value = new byte[BYTES];
     put(MemorySegment.ofArray(value), 0, number);

@@ -6,23 +6,23 @@ import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
 /**
- * Walks over versions of keys, in one direction. For one thread.
+ * Iterates over versions of keys in one direction. Not thread-safe.
  *
- * <p>The entry under the cursor is looked at in place: its key is in a buffer of the cursor, its
- * value wherever it lies (a memtable, a block). Both are valid until the next move or {@link
- * #close}; who keeps them copies them. Moving allocates nothing per entry.
+ * <p>The current entry is accessed in place: the key in the cursor's buffer, the value in its
+ * memtable or block. Both are valid only until {@link #next} or {@link #close}. Advancing allocates
+ * nothing per entry.
  */
 public interface EntryCursor extends AutoCloseable {
 
   /**
-   * Moves to the next entry; before the first call it stands in front of the first. False at the
-   * end.
+   * Advances to the next entry, or returns false at the end. A new cursor is positioned before the
+   * first entry.
    */
   boolean next() throws IOException;
 
   /**
-   * The array that starts with the key, {@link #keyLength} bytes of it. Not to be modified; may be
-   * another one after a move.
+   * Returns the buffer whose first {@link #keyLength} bytes are the key. Do not modify it. The
+   * buffer may change when the cursor advances.
    */
   byte[] keyBuffer();
 
@@ -33,23 +33,23 @@ public interface EntryCursor extends AutoCloseable {
   /** One of {@link Kind}. */
   byte kind();
 
-  /** The memory that has the value, from {@link #valueOffset} on. Not to be modified. */
+  /** Returns the memory that holds the value at {@link #valueOffset}. Do not modify it. */
   MemorySegment valueMemory();
 
   long valueOffset();
 
-  /** Zero for a delete. */
+  /** Returns the value's length, which is zero for a tombstone. */
   int valueLength();
 
   /**
-   * The cursor that has the current entry, until the next move: for a merge one of its sources. Who
-   * asks for several parts of an entry asks it once, and not each layer for each part.
+   * Returns the underlying cursor that holds the current entry, valid until {@link #next}. Reading
+   * several fields from it avoids delegating each call through every layer.
    */
   default EntryCursor current() {
     return this;
   }
 
-  /** Gives back what keeps the entries in memory. No other call may follow, except this one. */
+  /** Releases pinned memory. Idempotent; no other method may be called afterwards. */
   @Override
   default void close() {}
 

@@ -5,12 +5,12 @@ import java.lang.foreign.ValueLayout;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The version that a source has for a key, looked at in place. Filled in by the source that is
- * asked; its value is valid until {@link #release}. May be used again afterwards. For one thread.
+ * A reusable holder for the result of a point lookup, filled in by a memtable or table. The value
+ * is accessed in place and is valid until {@link #release}. Not thread-safe.
  */
 public final class Found {
 
-  /** Memory that is not used for anything else before it is released. */
+  /** Prevents the reuse of a value's memory until released. */
   public interface Pin {
     void release();
   }
@@ -22,7 +22,7 @@ public final class Found {
   private int length;
   private @Nullable Pin pin;
 
-  /** Says what was found; the view that is read keeps the value in memory. For sources. */
+  /** Sets the result. Called by the source; the reader's view keeps the value's memory valid. */
   public void set(
       byte versionKind,
       long versionSequence,
@@ -36,7 +36,7 @@ public final class Found {
     length = valueLength;
   }
 
-  /** Takes over what keeps the value in memory. For sources. */
+  /** Takes ownership of the pin on the value's memory. Called by the source. */
   public void hold(Pin holder) {
     pin = holder;
   }
@@ -50,7 +50,7 @@ public final class Found {
     return sequence;
   }
 
-  /** The memory that has the value, from {@link #valueOffset} on. Not to be modified. */
+  /** Returns the memory that holds the value at {@link #valueOffset}. Do not modify it. */
   public MemorySegment valueMemory() {
     return memory;
   }
@@ -59,7 +59,7 @@ public final class Found {
     return offset;
   }
 
-  /** Zero for a delete. */
+  /** Returns the value's length, which is zero for a tombstone. */
   public int valueLength() {
     return length;
   }
@@ -71,7 +71,7 @@ public final class Found {
     return copy;
   }
 
-  /** Gives back the memory of the value. */
+  /** Unpins the value's memory. */
   public void release() {
     Pin held = pin;
     if (held != null) {

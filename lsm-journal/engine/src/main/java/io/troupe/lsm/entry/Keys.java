@@ -21,46 +21,49 @@ public final class Keys {
     return compare(a, a.length, aSequence, b, b.length, bSequence);
   }
 
-  /** Compares two versions whose keys are the starts of arrays. */
+  /** Compares two versions whose keys are the leading bytes of arrays. */
   public static int compare(
       byte[] a, int aLength, long aSequence, byte[] b, int bLength, long bSequence) {
     int order = Arrays.compareUnsigned(a, 0, aLength, b, 0, bLength);
     return order != 0 ? order : Long.compare(bSequence, aSequence);
   }
 
-  /** Whether the start of an array is a key. */
+  /** Whether two keys, given as the leading bytes of arrays, are equal. */
   public static boolean same(byte[] a, int aLength, byte[] b, int bLength) {
     if (aLength != bLength) {
       return false;
     }
-    int tail = aLength - Long.BYTES; // where neighbours differ most often
+    int tail = aLength - Long.BYTES; // adjacent keys usually differ at the end
     return (tail < 0 || (long) LONG.get(a, tail) == (long) LONG.get(b, tail))
         && Arrays.equals(a, 0, aLength, b, 0, bLength);
   }
 
-  /** The first key behind one that is the start of an array, whatever comes after it there. */
+  /** Returns the smallest key greater than the first {@code length} bytes of the array. */
   public static byte[] successor(byte[] key, int length) {
     byte[] next = new byte[length + 1];
     System.arraycopy(key, 0, next, 0, length);
     return next;
   }
 
-  /** The first eight bytes, zero-padded: orders keys (as unsigned) wherever two prefixes differ. */
+  /**
+   * Returns the first eight bytes, zero-padded. Unequal prefixes, compared unsigned, order their
+   * keys.
+   */
   public static long prefix(byte[] key) {
     return prefix(key, key.length);
   }
 
-  /** As {@link #prefix(byte[])}, of a key that is the start of an array. */
+  /** Like {@link #prefix(byte[])}, for the first {@code length} bytes of the array. */
   public static long prefix(byte[] key, int length) {
     return prefix(key, 0, length);
   }
 
-  /** The eight bytes behind the prefix: orders keys wherever those of one prefix differ in them. */
+  /** Returns the second eight bytes, zero-padded, which break ties between equal prefixes. */
   public static long second(byte[] key, int length) {
     return length <= Long.BYTES ? 0 : prefix(key, Long.BYTES, length - Long.BYTES);
   }
 
-  /** As {@link #prefix(byte[])}, of a key that is a piece of an array. */
+  /** Like {@link #prefix(byte[])}, for a slice of the array. */
   public static long prefix(byte[] key, int from, int length) {
     if (length >= Long.BYTES) {
       return (long) LONG.get(key, from);

@@ -1,18 +1,18 @@
 package io.troupe.lsm.entry;
 
 /**
- * What a version says about its key; one byte in memtables and tables. Constants rather than an
- * enum: they are compared and stored for every entry of every merge.
+ * The type of an entry, stored as one byte in memtables and tables. Not an enum, because every
+ * merge compares and stores it for every entry.
  */
 public final class Kind {
 
-  /** The key is gone; the value is empty. */
+  /** A tombstone; the value is empty. */
   public static final byte DELETE = 0;
 
-  /** The key has the value. */
+  /** A value. */
   public static final byte PUT = 1;
 
-  /** A number, eight bytes big-endian, to be added to what older versions say. */
+  /** A counter delta: eight big-endian bytes to add to the older versions. */
   public static final byte MERGE = 2;
 
   private Kind() {}

@@ -6,16 +6,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Merges cursors of one direction into one of that direction: a binary heap on their current
- * entries. Keys are compared by their first sixteen bytes before anything else, which a head keeps
- * beside its cursor. A move allocates nothing.
+ * A k-way merge of cursors with the same direction, using a binary heap. Each heap element caches
+ * the first sixteen key bytes for fast comparison. Advancing allocates nothing.
  */
 public final class MergeCursor implements EntryCursor {
 
-  /** A source and what orders its current entry. */
+  /** A source and the sort key of its current entry. */
   private static final class Head {
     final EntryCursor cursor;
-    EntryCursor entry; // the cursor that has the current one
+    EntryCursor entry; // the underlying cursor with the current entry
     byte[] key = new byte[0];
     int length;
     long prefix;
@@ -62,7 +61,7 @@ public final class MergeCursor implements EntryCursor {
     EntryCursor open() throws IOException;
   }
 
-  /** Opens all sources, or none. */
+  /** Opens and merges the sources. If one fails to open, closes the others. */
   public static MergeCursor opened(List<Opening> openings, boolean descending) throws IOException {
     List<EntryCursor> sources = new ArrayList<>();
     boolean done = false;
@@ -79,7 +78,7 @@ public final class MergeCursor implements EntryCursor {
     }
   }
 
-  /** Takes over the sources: closing it closes them. */
+  /** Takes ownership of the sources, which {@link #close} closes. */
   public MergeCursor(List<? extends EntryCursor> sources, boolean descending) {
     this.heads = new Head[sources.size()];
     for (int i = 0; i < heads.length; i++) {

@@ -3,9 +3,8 @@ package io.troupe.lsm.memory;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The native memory of one store: memtables, and what cursors and merges read ahead. Who could do
- * without asks first; memtables take what they need, and writers are held back while there is less
- * than nothing. Thread-safe.
+ * Accounts for a store's native memory: memtables and read-ahead buffers. Optional allocations must
+ * fit the budget. Memtables may overdraw it, which stalls writers. Thread-safe.
  */
 public final class MemoryBudget {
 
@@ -17,26 +16,26 @@ public final class MemoryBudget {
     this.bytes = bytes;
   }
 
-  /** Without an end. */
+  /** Returns a budget without a limit. */
   public static MemoryBudget unlimited() {
     return new MemoryBudget(Long.MAX_VALUE);
   }
 
   /**
-   * Who keeps memory that is not in use gives it back when there is too little.
+   * Sets the callback that frees pooled memory when the budget is overdrawn.
    *
-   * @param givesBack for any thread
+   * @param givesBack may be called on any thread
    */
   public void keepsSpare(Runnable givesBack) {
     spare = givesBack;
   }
 
-  /** Takes what cannot be done without. */
+  /** Charges a mandatory allocation, even beyond the budget. */
   public void take(long wanted) {
     used.addAndGet(wanted);
   }
 
-  /** Takes if there is so much. */
+  /** Charges an optional allocation if it fits the budget. */
   public boolean tryTake(long wanted) {
     if (used.addAndGet(wanted) <= bytes) {
       return true;
@@ -49,7 +48,7 @@ public final class MemoryBudget {
     used.addAndGet(-taken);
   }
 
-  /** Whether more is taken than there is. */
+  /** Whether usage exceeds the budget, even after freeing pooled memory. */
   public boolean isOverdrawn() {
     if (used.get() <= bytes) {
       return false;
@@ -58,7 +57,7 @@ public final class MemoryBudget {
     return used.get() > bytes;
   }
 
-  /** How much is taken. */
+  /** Returns the bytes charged. */
   public long used() {
     return used.get();
   }

@@ -11,13 +11,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Allocates native memory for all parts of a store. Its limit ({@code -XX:MaxDirectMemorySize}) is
- * the JVM's, and others may have taken all of it for a moment: then who asks here waits. The error
- * that the JVM throws at once would end the thread that writes the log.
+ * Allocates native memory, waiting if other code has temporarily exhausted the JVM's limit ({@code
+ * -XX:MaxDirectMemorySize}). An immediate {@code OutOfMemoryError} would kill the log thread.
  */
 public final class NativeMemory {
 
-  /** What is not there by then is not going to be: the store fails, and says so. */
+  /** How long to retry before the allocation, and with it the store, fails. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** The JVM itself waits for half a second, and collects garbage, before it throws. */
@@ -25,17 +24,17 @@ public final class NativeMemory {
 
   private NativeMemory() {}
 
-  /** A buffer, zeroed; given back by the garbage collector. */
+  /** Allocates a zeroed buffer, which the garbage collector frees. */
   public static ByteBuffer buffer(int bytes) {
     return patiently(() -> ByteBuffer.allocateDirect(bytes));
   }
 
-  /** As {@link #buffer}, for who can do without: null when there is none now. */
+  /** Like {@link #buffer}, but returns null instead of retrying. */
   public static @Nullable ByteBuffer bufferAtOnce(int bytes) {
     return atOnce(() -> ByteBuffer.allocateDirect(bytes));
   }
 
-  /** What an allocation gives, for who can do without: null when there is no memory now. */
+  /** Attempts an allocation once. Returns null if native memory is exhausted. */
   public static <T> @Nullable T atOnce(Supplier<T> allocation) {
     try {
       return allocation.get();
@@ -47,16 +46,17 @@ public final class NativeMemory {
     }
   }
 
-  /** Memory, zeroed; given back by the garbage collector. */
+  /** Allocates a zeroed segment, which the garbage collector frees. */
   public static MemorySegment segment(long bytes, long alignment) {
     return patiently(() -> Arena.ofAuto().allocate(bytes, alignment));
   }
 
   /**
-   * Waits until there is so much to be had. False when there is not in time, and at once when there
-   * never will be.
+   * Waits until {@code bytes} can be allocated. Returns false on timeout, or immediately if the
+   * amount exceeds the JVM's limit.
    *
-   * <p>By taking it, and letting it go: whoever allocates next has it collected.
+   * <p>Probes by allocating and dropping a segment, which the next allocation causes to be
+   * collected.
    */
   public static boolean await(long bytes) {
     if (bytes > limit()) {
@@ -73,7 +73,7 @@ public final class NativeMemory {
     }
   }
 
-  /** How much native memory this JVM may take in all. */
+  /** Returns this JVM's native memory limit. */
   public static long limit() {
     long set = 0;
     try {
@@ -82,9 +82,9 @@ public final class NativeMemory {
         set = Long.parseLong(options.getVMOption("MaxDirectMemorySize").getValue());
       }
     } catch (LinkageError | IllegalArgumentException e) {
-      // a runtime without the module jdk.management, or another JVM: it has a default, too
+      // no jdk.management module, or not HotSpot: assume the default
     }
-    return set > 0 ? set : Runtime.getRuntime().maxMemory(); // as the JVM has it
+    return set > 0 ? set : Runtime.getRuntime().maxMemory(); // the JVM's default
   }
 
   private static <T> T patiently(Supplier<T> allocation) {
@@ -101,7 +101,7 @@ public final class NativeMemory {
     }
   }
 
-  /** Of the heap nobody gives anything back by waiting. */
+  /** Whether native memory ran out. Waiting does not help if the heap is exhausted. */
   private static boolean isNative(OutOfMemoryError e) {
     String message = String.valueOf(e.getMessage());
     return message.startsWith("Cannot reserve") || message.startsWith("Unable to allocate");

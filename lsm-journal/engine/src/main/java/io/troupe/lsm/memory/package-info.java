@@ -1,6 +1,6 @@
 /**
- * Memory outside of the Java heap: all of a JVM's has one limit, and a store its share of it. Start
- * at {@link io.troupe.lsm.memory.MemoryBudget}.
+ * Off-heap memory. The JVM has one limit for it, of which each store gets a share. Start at {@link
+ * io.troupe.lsm.memory.MemoryBudget}.
  */
 @NullMarked
 package io.troupe.lsm.memory;

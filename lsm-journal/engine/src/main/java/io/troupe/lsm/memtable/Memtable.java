@@ -10,14 +10,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One generation of what is only in memory and in the log: a list for each index. Written by one
- * thread at a time, read by everyone; once another generation has taken its place it does not
- * change any more.
+ * One generation of unflushed writes, with a skip list per index. It has one writer at a time and
+ * concurrent readers, and is immutable once frozen.
  *
- * <p>Its memory is used again when nobody can read it any more: each view that has it counts as a
- * user, readers hold a view for as long as they look at entries and values, and no new view has it
- * once it was flushed. So when the last user lets go, no reader has a reference into it, nor can
- * one come.
+ * <p>The memory is recycled by reference counting. Each view that contains the memtable holds a
+ * reference, readers hold a view while they access entries, and no view created after the flush
+ * contains it. After the last release, no reader can therefore reach it.
  */
 public final class Memtable {
 
@@ -36,6 +34,8 @@ public final class Memtable {
   private volatile long lastSequence;
 
   /**
+   * Creates an empty memtable.
+   *
    * @param firstSegment number of the log segment that holds its first frame, or a lower one
    */
   public Memtable(long firstSegment, SlabPool pool) {
@@ -45,7 +45,7 @@ public final class Memtable {
     this.data = slabs.new Filler();
   }
 
-  /** Adds the version that an operation makes; key and value are copied. Writer only. */
+  /** Inserts an operation, copying its key and value. Writer only. */
   public void put(Operations operation, long sequence) {
     int index = operation.index();
     if (operation.kind() == Operations.DELETE_RANGE) {
@@ -78,7 +78,7 @@ public final class Memtable {
     rangeBytes = before + more;
   }
 
-  /** All up to a sequence number was put. Writer only. */
+  /** Records that all batches up to {@code sequence} have been inserted. Writer only. */
   public void wrote(long sequence) {
     lastSequence = sequence;
   }
@@ -88,7 +88,7 @@ public final class Memtable {
     declared.add(index);
   }
 
-  /** The indices declared in this generation; to be read when it does not change any more. */
+  /** Returns the indices declared in this generation. Call only after it is frozen. */
   public List<Index> declared() {
     return List.copyOf(declared);
   }
@@ -99,28 +99,28 @@ public final class Memtable {
     return index < known.length ? known[index] : null;
   }
 
-  /** The deletes of ranges of an index; null when there was none. */
+  /** Returns an index's range tombstones, or null if it has none. */
   public @Nullable GrowingTombstones ranges(int index) {
     @Nullable GrowingTombstones[] known = ranges;
     return index < known.length ? known[index] : null;
   }
 
-  /** One more than the highest index id with a list, or deletes of ranges. */
+  /** Returns one more than the highest index id with entries or range tombstones. */
   public int indices() {
     return Math.max(lists.length, ranges.length);
   }
 
-  /** The memory that it has, used or not. */
+  /** Returns the allocated bytes, including unused ones. */
   public long bytes() {
     return slabs.bytes() + rangeBytes;
   }
 
-  /** One more view has it. */
+  /** Adds a view's reference. */
   public void retain() {
     users.incrementAndGet();
   }
 
-  /** A view that had it is not used any more. */
+  /** Drops a view's reference, and recycles the memory after the last one. */
   public void release() {
     if (users.decrementAndGet() == 0) {
       slabs.release();

@@ -14,8 +14,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * An ordered list of versions of keys in native memory: one writer, any number of readers, no
- * locks. Nothing is ever removed.
+ * A lock-free, insert-only skip list of key versions in native memory, with one writer and
+ * concurrent readers.
  *
  * <pre>
  * node:  0        8          16     20             24           26     27       28
@@ -23,14 +23,14 @@ import java.util.Arrays;
  * data:  | key | value |
  * </pre>
  *
- * <p>The prefix is the key's first eight bytes ({@link Keys#prefix}); data and links are addresses
- * of {@link Slabs}. Nodes lie together and apart from keys and values: a search touches nodes only,
- * unless prefixes are equal, and two of three nodes share a cache line with another. A node is
- * published by the release-store of the link to it, lowest level first, and read through an
- * acquire-load of that link: a reader that sees the link sees node and data.
+ * <p>The prefix is the key's first eight bytes ({@link Keys#prefix}); data and links are {@link
+ * Slabs} addresses. Nodes are stored together, apart from keys and values, so a search touches only
+ * nodes unless prefixes are equal, and two of three nodes share a cache line with another. The
+ * writer publishes a node by release-storing the links to it, lowest level first. Readers
+ * acquire-load the links, and therefore see the complete node and data.
  *
- * <p>The writer keeps the path of its last insertion (a finger): keys that come in runs, as those
- * of journals do, are placed without a search from the top.
+ * <p>The writer remembers the path of its last insertion (a finger), so sequential keys, such as a
+ * journal's, need no search from the top.
  *
  * <p>Neither insertion nor lookup allocates on the heap.
  */
@@ -73,7 +73,7 @@ public final class SkipList {
     Arrays.fill(finger, head);
   }
 
-  /** Adds a version, or replaces what an equal one says. Writer only. */
+  /** Inserts a version, or overwrites one with the same key and sequence number. Writer only. */
   void put(Operations operation, long sequence) {
     byte[] key = operation.array();
     int keyAt = operation.keyAt();
@@ -105,7 +105,7 @@ public final class SkipList {
     if (next != 0
         && longAt(next, SEQUENCE) == sequence
         && isKey(next, prefix, key, keyAt, keyLength)) {
-      // Not visible before the sequence number is, except for the key, which readers compare.
+      // Overwriting is safe: until the sequence number is published, readers access only the key.
       long offset = slabs.place(next);
       ALL.set(ValueLayout.JAVA_INT, offset + VALUE_LENGTH, valueLength);
       ALL.set(ValueLayout.JAVA_BYTE, offset + KIND, kind);
@@ -133,16 +133,16 @@ public final class SkipList {
     size++;
   }
 
-  /** How many versions it holds. Writer only, or after the last write. */
+  /** Returns the number of versions. Writer only, or after the last write. */
   public int size() {
     return size;
   }
 
   /**
-   * The newest version of a key that is not newer than a sequence number.
+   * Finds the newest version of a key up to {@code sequence}.
    *
-   * @param answer says which, when there is one
-   * @return whether there is one
+   * @param answer receives the version
+   * @return whether a version was found
    */
   public boolean find(byte[] key, long sequence, Found answer) {
     long prefix = prefix(key, 0, key.length);
@@ -278,10 +278,7 @@ public final class SkipList {
 
   // ---- search
 
-  /**
-   * Whether the place of a version at that level is right behind the node, as far as the writer can
-   * tell without searching.
-   */
+  /** Whether the given version belongs directly after the node on this level. */
   private boolean brackets(
       int node, int level, byte[] key, int keyAt, int keyLength, long prefix, long sequence) {
     if (node != head && !before(node, key, keyAt, keyLength, prefix, sequence)) {
@@ -330,14 +327,14 @@ public final class SkipList {
 
   // ---- insertion
 
-  /** Copies key and value, which lie side by side in the operation as they do here. */
+  /** Copies the key and the value, which are adjacent in the encoded operation. */
   private int store(byte[] operation, int keyAt, int bytes) {
     int stored = data.allocate(bytes);
     MemorySegment.copy(operation, keyAt, ALL, ValueLayout.JAVA_BYTE, slabs.place(stored), bytes);
     return stored;
   }
 
-  /** 1 with 3/4, 2 with 3/16, and so on. */
+  /** Returns 1 with probability 3/4, 2 with probability 3/16, and so on. */
   private int height() {
     random ^= random << 13;
     random ^= random >>> 7;
@@ -345,7 +342,7 @@ public final class SkipList {
     return Math.min(MAX_HEIGHT, 1 + Long.numberOfTrailingZeros(random | (1L << 62)) / 2);
   }
 
-  /** Copies each key into a buffer of its own; values stay where they are. */
+  /** A cursor that copies each key into a buffer and exposes values in place. */
   private abstract static class NodeCursor implements EntryCursor {
     private final SkipList list;
     private int current;
@@ -358,7 +355,9 @@ public final class SkipList {
       this.list = list;
     }
 
-    /** The node behind the current one, or the first one; 0 at the end. */
+    /**
+     * Returns the node after {@code from}, or the first node if that is 0. Returns 0 at the end.
+     */
     abstract int step(int from);
 
     @Override

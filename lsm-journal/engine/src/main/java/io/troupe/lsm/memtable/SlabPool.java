@@ -7,21 +7,20 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Slabs of native memory for memtables, used again rather than allocated anew: fresh memory costs
- * zeroing and page faults. Thread-safe.
+ * Recycles the native memory slabs of memtables, because fresh memory costs zeroing and page
+ * faults. Thread-safe.
  *
- * <p>A slab is given back only when no view holds its memtable any more, so nobody reads it. What
- * the pool has no use for is left to the garbage collector: memory is never unmapped while anything
- * refers to it, so that even a reader that outlived its view reads wrong bytes and not no memory.
- * In tests (wherever assertions are on) a slab is overwritten when it is given back, so that such a
- * reader is found out.
+ * <p>A slab is returned only when no view references its memtable. Surplus slabs are left to the
+ * garbage collector, so referenced memory is never unmapped: a reader that outlived its view would
+ * read wrong bytes rather than crash. With assertions enabled, returned slabs are poisoned to
+ * expose such readers.
  */
 public final class SlabPool {
 
   private static final int MAX_SLAB_BYTES = 1 << 20;
   private static final int MIN_SLAB_BYTES = 512;
 
-  /** A memtable has about this many slabs: what the last ones have left over is little then. */
+  /** Enough slabs that the partly filled last ones waste little memory. */
   private static final int SLABS = 16;
 
   private static final int ALIGNMENT = 64; // cache lines
@@ -34,16 +33,18 @@ public final class SlabPool {
   private final Deque<MemorySegment> spare = new ArrayDeque<>();
 
   /**
-   * @param memtableBytes size at which memtables are frozen: as much is kept for the next one
+   * Creates a pool without a memory limit.
+   *
+   * @param memtableBytes size at which memtables are frozen; about this much memory is pooled
    */
   public SlabPool(long memtableBytes) {
     this(memtableBytes, MemoryBudget.unlimited());
   }
 
   /**
-   * As {@link #SlabPool(long)}.
+   * Like {@link #SlabPool(long)}, with a budget.
    *
-   * @param memory what memtables have, and what waits for the next one, comes out of it
+   * @param memory charged for both used and pooled slabs
    */
   public SlabPool(long memtableBytes, MemoryBudget memory) {
     this.memory = memory;
@@ -57,7 +58,7 @@ public final class SlabPool {
     return slabBytes;
   }
 
-  /** A slab; what is in it is undefined. */
+  /** Returns a slab with undefined contents. */
   MemorySegment take() {
     synchronized (this) {
       MemorySegment used = spare.poll();
@@ -68,14 +69,14 @@ public final class SlabPool {
     return fresh(slabBytes);
   }
 
-  /** Memory of another size, which does not come back. */
+  /** Allocates new memory. Sizes other than the slab size are never pooled. */
   MemorySegment fresh(long bytes) {
     MemorySegment fresh = NativeMemory.segment(bytes, ALIGNMENT);
     memory.take(bytes);
     return fresh;
   }
 
-  /** Takes back what nobody reads any more. */
+  /** Takes back a slab that has no readers. */
   void giveBack(MemorySegment slab) {
     if (POISON) {
       slab.fill(POISONED);
@@ -89,7 +90,6 @@ public final class SlabPool {
     memory.giveBack(slab.byteSize());
   }
 
-  /** How many slabs wait to be used again. */
   synchronized int spare() {
     return spare.size();
   }

@@ -4,24 +4,24 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
 /**
- * The memory of one memtable: slabs that are filled from start to end. One writer; readers follow
- * addresses that the writer published (release) and they read (acquire), and with that see the slab
- * and what was written there before.
+ * The memory of one memtable: slabs that a single writer fills sequentially. The writer publishes
+ * addresses with release semantics. A reader that acquires an address sees the slab and all earlier
+ * writes to it.
  *
- * <p>An address is an int: the number of the slab and the place in it in units of eight bytes. 0 is
- * no address.
+ * <p>An address is an int that combines the slab number and an offset in eight-byte units. 0 is the
+ * null address.
  */
 final class Slabs {
 
   /** Addresses are multiples of this. */
   static final int UNIT_BYTES = 8;
 
-  /** What is larger than this part of a slab gets memory of its own. */
+  /** Allocations above this fraction of a slab get dedicated memory. */
   private static final int LARGE_PART = 4;
 
   /**
-   * All memory. Access through it costs no look at a segment: for who has an address of these
-   * slabs, and holds their memtable.
+   * The whole address space, for access without a segment lookup. Use it only with this arena's
+   * addresses, while holding a reference to the memtable.
    */
   static final MemorySegment ALL = all();
 
@@ -30,16 +30,16 @@ final class Slabs {
   private final int mask;
   private final int large;
   private MemorySegment[] slabs = new MemorySegment[16];
-  private long[] starts = new long[16]; // where they are
+  private long[] starts = new long[16]; // native address of each slab
   private int count;
   private volatile long bytes;
 
-  /** Filling of one slab after the other; things of a kind lie close together. */
+  /** Allocates from its own sequence of slabs, so that data of one kind is contiguous. */
   final class Filler {
     private int slab = -1;
     private int position;
 
-    /** Room for so many bytes; returns its address. Writer only. */
+    /** Allocates bytes and returns their address. Writer only. */
     int allocate(int wanted) {
       int padded = (wanted + UNIT_BYTES - 1) & -UNIT_BYTES;
       if (padded > large) {
@@ -62,17 +62,17 @@ final class Slabs {
     this.large = pool.slabBytes() / LARGE_PART;
   }
 
-  /** The memory that has an address. */
+  /** Returns the slab that contains an address. */
   MemorySegment memory(int address) {
     return slabs[address >>> shift];
   }
 
-  /** Where in {@link #memory} it is. */
+  /** Returns an address's offset in {@link #memory}. */
   long offset(int address) {
     return (long) (address & mask) * UNIT_BYTES;
   }
 
-  /** Where something is in {@link #ALL}; valid while these slabs are in use. */
+  /** Returns an address's offset in {@link #ALL}, valid until {@link #release}. */
   long place(int address) {
     return starts[address >>> shift] + (long) (address & mask) * UNIT_BYTES;
   }
@@ -82,12 +82,12 @@ final class Slabs {
     return MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
   }
 
-  /** How much memory there is, used or not. */
+  /** Returns the allocated bytes, including unused ones. */
   long bytes() {
     return bytes;
   }
 
-  /** Gives all of it back. Nobody may read any more. */
+  /** Returns all slabs to the pool. No readers may remain. */
   void release() {
     for (int i = 0; i < count; i++) {
       pool.giveBack(slabs[i]);
@@ -102,7 +102,7 @@ final class Slabs {
       throw new IllegalStateException("a memtable with more than " + count + " slabs");
     }
     if (count == 0 && slab.byteSize() != pool.slabBytes()) {
-      add(pool.take()); // a large thing is at the start of its memory, which must not be address 0
+      add(pool.take()); // otherwise the large allocation would get address 0
     }
     if (count == slabs.length) {
       slabs = Arrays.copyOf(slabs, 2 * count);

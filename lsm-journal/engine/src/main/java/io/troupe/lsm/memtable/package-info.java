@@ -1,6 +1,6 @@
 /**
- * What was committed and is not in tables yet: one {@link io.troupe.lsm.memtable.SkipList} an
- * index, written by the log thread alone and read by everyone.
+ * Committed data that has not been flushed yet: one {@link io.troupe.lsm.memtable.SkipList} per
+ * index, with a single writer and concurrent readers.
  */
 @NullMarked
 package io.troupe.lsm.memtable;

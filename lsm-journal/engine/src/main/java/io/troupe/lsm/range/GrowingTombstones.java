@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The deletes of ranges of a memtable. One writer, any number of readers.
+ * The range tombstones of a memtable, with one writer and concurrent readers.
  *
- * <p>Held as lists of doubling sizes, of which equal ones are joined as in a binary counter: to add
- * one costs the making of a logarithmic number of lists, to search one a search in each of them.
- * Each state is immutable and published as a whole.
+ * <p>They are held in lists of doubling sizes, and lists of equal size are merged as in a binary
+ * counter. An insertion rebuilds a logarithmic number of lists; a lookup searches each list. Each
+ * state is immutable and published atomically.
  */
 public final class GrowingTombstones {
 
@@ -21,9 +21,9 @@ public final class GrowingTombstones {
   private volatile List<Counted> lists = List.of(); // the largest first
 
   /**
-   * Adds one. Writer only.
+   * Adds a tombstone. Writer only.
    *
-   * @return how many bytes of memory it takes more, or less
+   * @return the change in memory use, in bytes; may be negative
    */
   public long add(RangeTombstone tombstone) {
     List<Counted> before = lists;
@@ -45,7 +45,7 @@ public final class GrowingTombstones {
     return lists.isEmpty();
   }
 
-  /** As {@link RangeTombstones#newest}. */
+  /** See {@link RangeTombstones#newest}. */
   public long newest(byte[] key, long upTo) {
     long newest = 0;
     List<Counted> now = lists;
@@ -55,7 +55,7 @@ public final class GrowingTombstones {
     return newest;
   }
 
-  /** All of them as they are now. */
+  /** Returns the union of the current tombstones. */
   public RangeTombstones all() {
     List<Counted> now = lists;
     return now.isEmpty()
@@ -63,7 +63,7 @@ public final class GrowingTombstones {
         : RangeTombstones.union(now.stream().map(Counted::list).toList());
   }
 
-  /** The lists as they are now, to take parts of. */
+  /** Returns the current lists without merging them. */
   public List<RangeTombstones> lists() {
     return lists.stream().map(Counted::list).toList();
   }

@@ -1,10 +1,10 @@
 package io.troupe.lsm.range;
 
 /**
- * Says that all versions of the keys of a range are gone that are older than it.
+ * Deletes all older versions of the keys in a range.
  *
- * @param from the first key
- * @param to the first key behind the range, above {@code from}
- * @param sequence of the batch that deleted the range
+ * @param from the inclusive start key
+ * @param to the exclusive end key, greater than {@code from}
+ * @param sequence the sequence number of the deleting batch
  */
 public record RangeTombstone(byte[] from, byte[] to, long sequence) {}

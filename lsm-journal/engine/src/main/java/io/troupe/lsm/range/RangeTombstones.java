@@ -10,18 +10,18 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes of ranges, cut at each other's ends: fragments that are ordered and do not overlap, each
- * with the sequence numbers of the deletes that cover it, the newest first. Immutable.
+ * An immutable set of range tombstones, split into sorted, disjoint fragments. Each fragment lists
+ * the sequence numbers of the tombstones that cover it, newest first.
  *
- * <p>A search takes two binary searches and allocates nothing.
+ * <p>A lookup takes two binary searches and allocates nothing.
  */
 public final class RangeTombstones {
 
-  /** None. */
+  /** The empty set. */
   public static final RangeTombstones NONE =
       new RangeTombstones(new byte[0][], new byte[0][], new long[0][]);
 
-  private final byte[][] from; // of each fragment
+  private final byte[][] from; // start key of each fragment
   private final byte[][] to;
   private final long[][] sequences; // descending
 
@@ -31,7 +31,7 @@ public final class RangeTombstones {
     this.sequences = sequences;
   }
 
-  /** Those deletes, in any order. */
+  /** Fragments the given tombstones, which may be in any order. */
   public static RangeTombstones of(Collection<RangeTombstone> tombstones) {
     if (tombstones.isEmpty()) {
       return NONE;
@@ -62,7 +62,7 @@ public final class RangeTombstones {
         ended = true;
       }
       if (ended) {
-        live.clear(); // two deletes of one batch share a sequence number: it lives while one does
+        live.clear(); // rebuild: tombstones of one batch share a sequence number
         open.forEach(tombstone -> live.add(tombstone.sequence()));
       }
       while (next < sorted.size() && Arrays.equals(sorted.get(next).from(), cut)) {
@@ -75,7 +75,7 @@ public final class RangeTombstones {
     return result.build();
   }
 
-  /** All deletes of some lists. */
+  /** Returns the union of several sets. */
   public static RangeTombstones union(List<RangeTombstones> lists) {
     List<RangeTombstones> some = lists.stream().filter(list -> !list.isEmpty()).toList();
     if (some.size() < 2) {
@@ -95,7 +95,7 @@ public final class RangeTombstones {
     return from.length;
   }
 
-  /** About how many bytes it takes in memory. */
+  /** Returns the approximate memory use. */
   public long bytes() {
     long bytes = 0;
     for (int i = 0; i < from.length; i++) {
@@ -104,7 +104,7 @@ public final class RangeTombstones {
     return bytes;
   }
 
-  /** One for each sequence number of each fragment, ordered by key, then the newest first. */
+  /** Returns one tombstone per fragment and sequence number, ordered by key, then newest first. */
   public List<RangeTombstone> all() {
     List<RangeTombstone> all = new ArrayList<>();
     for (int i = 0; i < from.length; i++) {
@@ -123,17 +123,17 @@ public final class RangeTombstones {
     return newest(key, key.length, upTo);
   }
 
-  /** As {@link #newest(byte[], long)}, for a key that is the start of an array. */
+  /** Like {@link #newest(byte[], long)}, for the first {@code length} bytes of the array. */
   public long newest(byte[] key, int length, long upTo) {
     int at = fragment(key, length);
     return at < 0 ? 0 : newestOf(at, upTo);
   }
 
-  /** The fragment that a key lies in; -1 when it lies in none. */
+  /** Returns the index of the fragment that contains a key, or -1. */
   public int fragment(byte[] key, int length) {
     int low = 0;
     int high = to.length;
-    while (low < high) { // the first that ends behind the key
+    while (low < high) { // find the first fragment that ends after the key
       int middle = (low + high) >>> 1;
       if (Arrays.compareUnsigned(to[middle], 0, to[middle].length, key, 0, length) <= 0) {
         low = middle + 1;
@@ -166,12 +166,12 @@ public final class RangeTombstones {
     return low < descending.length ? descending[low] : 0;
   }
 
-  /** Where a fragment starts. */
+  /** Returns a fragment's inclusive start key. */
   public byte[] from(int fragment) {
     return from[fragment];
   }
 
-  /** The first key behind a fragment. */
+  /** Returns a fragment's exclusive end key. */
   public byte[] to(int fragment) {
     return to[fragment];
   }
@@ -194,7 +194,7 @@ public final class RangeTombstones {
     return false;
   }
 
-  /** What of it lies in a range; no end means the end of all keys. */
+  /** Returns the tombstones clipped to a range. A null {@code end} means no upper bound. */
   public RangeTombstones within(byte[] first, byte @Nullable [] end) {
     var result = new Builder();
     for (int i = reaching(first); i < from.length; i++) {
@@ -208,7 +208,7 @@ public final class RangeTombstones {
     return result.build();
   }
 
-  /** The first fragment that ends behind a key. */
+  /** Returns the index of the first fragment that ends after a key. */
   private int reaching(byte[] key) {
     int low = 0;
     int high = to.length;
@@ -223,13 +223,13 @@ public final class RangeTombstones {
     return low;
   }
 
-  /** Chooses what stays of a fragment. */
+  /** A filter on the tombstones of a fragment. */
   public interface Choice {
-    /** The sequence numbers that stay, descending; none when the fragment goes. */
+    /** Returns the sequence numbers to keep, descending, or none to drop the fragment. */
     long[] keep(byte[] from, byte[] to, long[] descending);
   }
 
-  /** What a choice leaves; neighbours that are left with the same numbers become one. */
+  /** Filters the tombstones, and merges adjacent fragments with equal sequence numbers. */
   public RangeTombstones keeping(Choice choice) {
     var result = new Builder();
     for (int i = 0; i < from.length; i++) {
@@ -241,7 +241,7 @@ public final class RangeTombstones {
     return result.build();
   }
 
-  /** Fragments in order; joins those that say the same. */
+  /** Collects fragments in order, merging adjacent ones with equal sequence numbers. */
   private static final class Builder {
     private final List<byte[]> from = new ArrayList<>();
     private final List<byte[]> to = new ArrayList<>();

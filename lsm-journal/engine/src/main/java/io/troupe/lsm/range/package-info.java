@@ -1,8 +1,8 @@
 /**
- * Deletes of whole ranges: what one says ({@link io.troupe.lsm.range.RangeTombstone}), many of them
- * made searchable ({@link io.troupe.lsm.range.RangeTombstones}), and those of a memtable, which
- * grow ({@link io.troupe.lsm.range.GrowingTombstones}). Pure; a delete of a range counts as a
- * version of every key in it.
+ * Range deletes: a single {@link io.troupe.lsm.range.RangeTombstone}, an immutable searchable set
+ * ({@link io.troupe.lsm.range.RangeTombstones}), and a memtable's mutable set ({@link
+ * io.troupe.lsm.range.GrowingTombstones}). A range tombstone counts as a version of every key that
+ * it covers. The package does no I/O.
  */
 @NullMarked
 package io.troupe.lsm.range;

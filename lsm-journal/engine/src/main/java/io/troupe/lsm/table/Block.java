@@ -11,14 +11,12 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of a section in memory that verified: a block of entries, searched in place, or a
- * filter. Layout: {@link TableFormat}.
+ * The verified body of a table section in memory: a filter, or a block of entries that is searched
+ * in place. See {@link TableFormat}.
  *
- * <p>It is pinned by whoever looks at it. Its memory is used for something else only after the
- * number of pins went from zero to {@link #GONE}, in one step; from there it never comes back, so
- * that no pin succeeds any more. A pin that succeeded makes that step impossible until it is
- * released. A block is never filled again: other contents get another object. So who has a pin has
- * the contents that the object was made for.
+ * <p>Readers pin the block. Its memory is reused only after the pin count has changed atomically
+ * from zero to {@link #GONE}, after which no pin succeeds. A block object is never refilled. A
+ * successful pin therefore guarantees the original contents until it is released.
  */
 final class Block implements Found.Pin {
 
@@ -31,10 +29,10 @@ final class Block implements Found.Pin {
   private static final long TOP_BITS = 0x8080808080808080L;
   private static final VarHandle PINS;
 
-  /** So far below zero that pins which fail never bring it back. */
+  /** So negative that the increments of failed pins cannot reach zero. */
   private static final int GONE = Integer.MIN_VALUE / 2;
 
-  /** How many rounds of the cache's hand a block survives without being read again. */
+  /** Number of CLOCK sweeps that a block can survive without being read. */
   private static final int MAX_WARMTH = 2;
 
   static {
@@ -50,18 +48,18 @@ final class Block implements Found.Pin {
   private final int length;
   private final boolean cached;
 
-  /** Which section it is. */
+  /** The table number which, with the offset, identifies the section. */
   final long table;
 
   final long offset;
 
-  /** The next one of the same bucket of the cache; written under the lock of its shard. */
+  /** The next block in the same cache bucket. Written under the shard's lock. */
   @Nullable Block next;
 
-  /** Where in the cache it is; for its shard. */
+  /** The first allocation unit in the cache shard. */
   final int firstUnit;
 
-  // Where it is remembered; written by who has it pinned, always with the same place.
+  // The table's direct reference to this block. Set while pinned, always to the same slot.
   private @Nullable AtomicReferenceArray<@Nullable Block> home;
   private int homeAt;
 
@@ -71,13 +69,13 @@ final class Block implements Found.Pin {
   private int count;
   private int entriesLength;
   private boolean wide; // offsets take four bytes, not two
-  private int tags; // where they start, counted in the body; negative without
-  private @Nullable Guide guide; // of an index block
+  private int tags; // offset in the body; negative if there are none
+  private @Nullable Guide guide; // index blocks only
 
   /**
-   * A block whose memory is still to be filled, pinned by who fills it.
+   * Creates an unfilled block, pinned for the caller.
    *
-   * @param firstUnit where in the cache it is, negative when it is not
+   * @param firstUnit the first allocation unit in the cache; negative if uncached
    */
   Block(MemorySegment memory, int start, int length, long table, long offset, int firstUnit) {
     this.memory = memory;
@@ -89,12 +87,12 @@ final class Block implements Found.Pin {
     this.cached = firstUnit >= 0;
   }
 
-  // ---- life
+  // ---- lifecycle
 
-  /** False when it is gone. */
+  /** Pins the block, or returns false if it has been evicted. */
   boolean pin() {
     if (!cached) {
-      return true; // its memory is its own, and garbage with it
+      return true; // an uncached block is never evicted
     }
     if ((int) PINS.getAndAdd(this, 1) >= 0) {
       if (warmth < MAX_WARMTH) {
@@ -113,20 +111,23 @@ final class Block implements Found.Pin {
     }
   }
 
-  /** Whether what was read before this call was still the block's. */
+  /**
+   * Validates an optimistic read: true if the block had not been evicted during the preceding
+   * reads.
+   */
   boolean isPresent() {
     VarHandle.loadLoadFence();
     return (int) PINS.getOpaque(this) >= 0;
   }
 
-  /** Notes that it was of use to somebody who did not pin it. */
+  /** Records an unpinned access for the eviction policy. */
   void touch() {
     if (warmth < MAX_WARMTH) {
       warmth++;
     }
   }
 
-  /** For the cache's hand: gone, unless somebody looks at it or did since the last round. */
+  /** One CLOCK step: evicts the block unless it is pinned or was used recently. */
   boolean tryEvict() {
     if (pins != 0) {
       return false;
@@ -138,24 +139,24 @@ final class Block implements Found.Pin {
     return drop();
   }
 
-  /** Gone, unless somebody looks at it. */
+  /** Evicts the block unless it is pinned. */
   boolean drop() {
     return PINS.compareAndSet(this, 0, GONE);
   }
 
   /**
-   * Keeps it where it is found without a search, until the cache takes it away. It is pinned; the
-   * place is the same each time.
+   * Stores this pinned block in its table's slot until eviction, to save the hash lookup. The slot
+   * must be the same on every call.
    */
   void remember(AtomicReferenceArray<@Nullable Block> blocks, int at) {
-    if (cached) { // one that is not would stay for as long as the table
+    if (cached) { // an uncached block would be retained for the table's lifetime
       homeAt = at;
       home = blocks;
       blocks.setRelease(at, this);
     }
   }
 
-  /** Takes what is gone from where it is remembered, so that only what is in memory is. */
+  /** Removes this evicted block from its table's slot. */
   void leaveHome() {
     AtomicReferenceArray<@Nullable Block> blocks = home;
     if (blocks != null) {
@@ -163,7 +164,7 @@ final class Block implements Found.Pin {
     }
   }
 
-  /** Whether the cache holds it; others are garbage with their memory. */
+  /** Whether the cache owns the memory. Otherwise the garbage collector frees it. */
   boolean isCached() {
     return cached;
   }
@@ -182,18 +183,18 @@ final class Block implements Found.Pin {
     return length;
   }
 
-  /** All of it and nothing else, to be filled. */
+  /** Returns exactly the block's memory, for filling. */
   MemorySegment body() {
     return memory.asSlice(start, length);
   }
 
-  /** Notes where the entries are, once it is filled with a block of entries. */
+  /** Parses the layout of a filled data or index block. */
   void parse(String file) throws CorruptionException {
     lay(file);
     guide = isTagged() ? null : Guide.of(this);
   }
 
-  /** As {@link #parse}, for bytes of which only their checksum is known, if they are data. */
+  /** Like {@link #parse}, but for a section of unknown type. Fails unless it is a data block. */
   void parseData(String file) throws CorruptionException {
     lay(file);
     if (!isTagged()) {
@@ -218,17 +219,20 @@ final class Block implements Found.Pin {
     tags = tagged ? length - 4 - entries : -1;
   }
 
-  /** How many entries there are; at least one. */
+  /** Returns the number of entries, at least one. */
   int count() {
     return count;
   }
 
-  /** Whether it has tags, as data blocks have. */
+  /** Whether the block has hash tags, as data blocks do. */
   boolean isTagged() {
     return tags >= 0;
   }
 
-  /** Where an entry is, counted in the memory; for the one behind the last, where they end. */
+  /**
+   * Returns an entry's offset in {@link #memory()}; for {@link #count()}, the end of the last
+   * entry.
+   */
   int entry(int number) {
     if (number == count) {
       return start + entriesLength;
@@ -241,24 +245,24 @@ final class Block implements Found.Pin {
   }
 
   /**
-   * Finds the newest version of a key that is not newer than a sequence number, in a block with
-   * tags: only entries with the tag of the key are looked at.
+   * Finds the newest version of a key up to {@code sequence} in a data block. Only entries with the
+   * key's hash tag are compared.
    *
-   * @param answer says which; its value is valid while the block is pinned
-   * @return whether there is one
+   * @param answer receives the version, whose value is valid while the block is pinned
+   * @return whether a version was found
    */
   boolean find(byte[] key, long hash, long sequence, Found answer) {
     MemorySegment bytes = memory;
     int from = start + tags;
-    // Most blocks have one interval. Its head is waited for now, together with the tags, and not
-    // when an entry was found: with an access that is not put off until somebody needs it.
+    // Prefetch the first restart entry, usually the only one, in parallel with the tags. An opaque
+    // read cannot be deferred or eliminated.
     byte unused = (byte) BYTE.getOpaque(bytes, (long) start);
     byte tag = TableFormat.tag(hash);
     long pattern = (tag & 0xffL) * EACH_BYTE;
     int i = 0;
     for (; i + 8 <= count; i += 8) {
       long differing = bytes.get(BlockBytes.LONG, from + i) ^ pattern;
-      // The top bit of each byte that is zero, and perhaps of some behind one.
+      // Sets the top bit of each zero byte, with possible false positives next to one.
       long same = (differing - EACH_BYTE) & ~differing & TOP_BITS;
       while (same != 0) {
         int place = Long.numberOfLeadingZeros(same);
@@ -277,7 +281,9 @@ final class Block implements Found.Pin {
     return false;
   }
 
-  /** Whether an entry is of a key and not newer than a sequence number. */
+  /**
+   * Whether an entry has the key and is not newer than {@code sequence}. If so, sets the result.
+   */
   private boolean isVersion(int number, byte[] key, long sequence, Found answer) {
     MemorySegment bytes = memory;
     int at = entry(number);
@@ -307,7 +313,7 @@ final class Block implements Found.Pin {
     }
     long version = tag >>> 2;
     if (number % TableFormat.RESTART_INTERVAL != 0) {
-      // The rest of the key, and what the number counts from, are in the head of the interval.
+      // The key's prefix and the base sequence number are in the interval's restart entry.
       int head = entry(number - number % TableFormat.RESTART_INTERVAL);
       int tagAt = tagOf(head);
       if (BlockBytes.mismatch(bytes, BlockBytes.behindVarint(bytes, tagAt), shared, key, 0)
@@ -323,13 +329,13 @@ final class Block implements Found.Pin {
     return true;
   }
 
-  /** The first entry that is not before a version; {@link #count} when all are. */
+  /** Returns the first entry at or after a version, or {@link #count} if there is none. */
   int firstFrom(byte[] key, long sequence) {
     Guide known = guide;
     return known == null ? searchFrom(key, sequence) : known.firstFrom(this, key, sequence);
   }
 
-  /** The same, known to be from one entry on, and another at most. */
+  /** Returns the first entry at or after a version, given inclusive bounds on the result. */
   int firstFrom(int from, int to, byte[] key, long sequence) {
     int low = from;
     int high = to;
@@ -363,7 +369,7 @@ final class Block implements Found.Pin {
   private int searchFrom(byte[] key, long sequence) {
     int low = 0;
     int high = (count - 1) / TableFormat.RESTART_INTERVAL;
-    while (low < high) { // the last head before the version, or the first head
+    while (low < high) { // find the last restart entry before the version, or the first
       int middle = (low + high + 1) >>> 1;
       if (headOrder(entry(middle * TableFormat.RESTART_INTERVAL), key, sequence) < 0) {
         low = middle;
@@ -375,11 +381,11 @@ final class Block implements Found.Pin {
     int head = entry(first);
     int to = Math.min(count, first + TableFormat.RESTART_INTERVAL);
     for (int i = first; i < to; i++) {
-      // All at once, and not one after the other as the search comes to them.
+      // Prefetch the interval's entries in parallel, rather than one per search step.
       byte unused = (byte) BYTE.getOpaque(memory, (long) entry(i));
     }
     if (headOrder(head, key, sequence) >= 0) {
-      return first; // it is the first of all
+      return first; // the block's first entry
     }
     int headTag = tagOf(head);
     long base = BlockBytes.longVarint(memory, headTag) >>> 2;
@@ -389,7 +395,7 @@ final class Block implements Found.Pin {
             BlockBytes.behindVarint(memory, headTag),
             keyBytes(head),
             key,
-            0); // by the head
+            0); // bytes shared with the restart entry
     int from = first + 1;
     while (from < to) {
       int middle = (from + to) >>> 1;
@@ -402,7 +408,7 @@ final class Block implements Found.Pin {
     return from;
   }
 
-  /** Where the value of an entry is, counted in the memory. */
+  /** Returns the offset of an entry's value in {@link #memory()}. */
   int value(int number) {
     MemorySegment bytes = memory;
     int at = BlockBytes.behindVarint(bytes, entry(number));
@@ -412,7 +418,7 @@ final class Block implements Found.Pin {
         + rest;
   }
 
-  /** Compares an entry with a whole key with a version. */
+  /** Compares a restart entry with a version. */
   private int headOrder(int entry, byte[] key, long sequence) {
     MemorySegment bytes = memory;
     int rest = keyBytes(entry);
@@ -428,10 +434,10 @@ final class Block implements Found.Pin {
   }
 
   /**
-   * Whether an entry is before a version, which the head of its interval is.
+   * Whether an entry precedes a version, given that its restart entry does.
    *
-   * @param matched how many bytes of the key the head starts with
-   * @param base the head's sequence number
+   * @param matched length of the common prefix of the restart entry and the key
+   * @param base the restart entry's sequence number
    */
   private boolean isBefore(int entry, int matched, long base, byte[] key, long sequence) {
     MemorySegment bytes = memory;
@@ -442,7 +448,7 @@ final class Block implements Found.Pin {
       at += BlockBytes.varintBytes(shared) - 1;
     }
     if (shared != matched) {
-      return shared > matched; // it goes on as the head does, or leaves it upwards before the key
+      return shared > matched; // sharing more of the restart key means sorting earlier
     }
     int rest = bytes.get(ValueLayout.JAVA_BYTE, at++);
     if (rest < 0) {
@@ -463,13 +469,13 @@ final class Block implements Found.Pin {
         < (key[matched + common] & 0xff);
   }
 
-  /** How long the key of an entry with a whole key is. */
+  /** Returns the key length of a restart entry. */
   private int keyBytes(int entry) {
     int rest = memory.get(ValueLayout.JAVA_BYTE, entry + 1);
     return rest < 0 ? BlockBytes.varint(memory, entry + 2, rest) : rest;
   }
 
-  /** Where the tag of an entry with a whole key is. */
+  /** Returns the offset of a restart entry's sequence-and-kind varint. */
   private int tagOf(int entry) {
     return BlockBytes.behindVarint(memory, BlockBytes.behindVarint(memory, entry + 1));
   }

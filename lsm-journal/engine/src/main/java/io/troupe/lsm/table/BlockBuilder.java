@@ -5,16 +5,13 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/**
- * Collects the entries of one block, in order. Layout: {@link TableFormat}. Used again after {@link
- * #clear}.
- */
+/** Encodes sorted entries as one block (see {@link TableFormat}). Reusable after {@link #clear}. */
 final class BlockBuilder {
 
-  /** The four varints of an entry take no more. */
+  /** Maximum size of an entry's four varints. */
   private static final int MAX_HEADER_BYTES = 25;
 
-  /** A buffer of this size stays, a larger one goes with the value that needed it. */
+  /** Larger buffers are dropped by {@link #clear}. */
   private static final int KEPT_BYTES = 1 << 18;
 
   private byte[] bytes = new byte[8 << 10];
@@ -28,7 +25,9 @@ final class BlockBuilder {
   private long headSequence;
 
   /**
-   * @param tagged whether entries can be found by the hashes of their keys
+   * Creates a builder.
+   *
+   * @param tagged whether to store a hash tag per entry for point lookups
    */
   BlockBuilder(boolean tagged) {
     this.tagged = tagged;
@@ -85,7 +84,7 @@ final class BlockBuilder {
     return count;
   }
 
-  /** How long the body is. */
+  /** Returns the body's encoded length. */
   int length() {
     return position + ((isWide() ? 4 : 2) + (tagged ? 1 : 0)) * count + 4;
   }
@@ -94,12 +93,12 @@ final class BlockBuilder {
     return position > 0xffff;
   }
 
-  /** The most that an entry adds to the body, unless that makes offsets wide. */
+  /** Returns an upper bound on an entry's size, unless it causes a switch to wide offsets. */
   static int bound(int keyLength, int valueLength) {
     return MAX_HEADER_BYTES + 5 + keyLength + valueLength;
   }
 
-  /** Completes the body: the first {@link #length} bytes of the array, as before the call. */
+  /** Appends the trailer, and returns an array whose first {@link #length} bytes are the body. */
   byte[] finish() {
     int length = length();
     ensure(length - position);

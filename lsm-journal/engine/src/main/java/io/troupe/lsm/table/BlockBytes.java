@@ -6,7 +6,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** Numbers and keys as the entries of a {@link Block} have them. */
+/** Decodes varints and compares keys in the entries of a {@link Block}. */
 final class BlockBytes {
 
   static final ValueLayout.OfLong LONG =
@@ -19,12 +19,15 @@ final class BlockBytes {
   static int behindVarint(MemorySegment bytes, int at) {
     int i = at;
     while (bytes.get(ValueLayout.JAVA_BYTE, i++) < 0) {
-      // goes on
+      // the continuation bit is set
     }
     return i;
   }
 
-  /** How many bytes at a place are those of a key from an index on. */
+  /**
+   * Returns the length of the common prefix of the bytes at {@code at} and the key from index
+   * {@code from}.
+   */
   static int mismatch(MemorySegment bytes, int at, int length, byte[] key, int from) {
     int common = Math.min(length, key.length - from);
     int i = 0;
@@ -42,7 +45,7 @@ final class BlockBytes {
     return common;
   }
 
-  /** A varint whose first byte was read and says that more follow. */
+  /** Decodes a multi-byte varint whose first byte has already been read. */
   static int varint(MemorySegment bytes, int at, int first) {
     int value = first & 0x7f;
     int i = at;

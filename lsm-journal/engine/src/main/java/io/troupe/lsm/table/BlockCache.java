@@ -11,22 +11,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Blocks of tables in memory outside of the heap, of bounded size. Thread-safe; a hit takes no
- * lock.
+ * A bounded off-heap cache of table blocks. Thread-safe; hits are lock-free.
  *
- * <p>A shard has its memory in chunks, cut into units of 512 bytes; a block takes as many as it
- * needs in a row, so that what is lost is less than a unit for each. A hand goes through the units
- * in the order of their addresses. It takes away what nobody looks at and nobody has read since it
- * came past (twice, for what is read often): what a long scan brings goes at its next round, before
- * anything that was read again. Where that leaves enough units in a row, a new block goes.
+ * <p>Each shard divides its memory chunks into 512-byte units. A block occupies consecutive units
+ * and so wastes less than one. Eviction uses CLOCK: a hand sweeps the units in address order and
+ * evicts unpinned blocks that have not been read since its last pass (two passes for hot blocks),
+ * until enough consecutive units are free. Blocks loaded by a long scan are thus evicted before any
+ * that were read again.
  *
- * <p>Why a reader never sees the memory of one block filled with another: see {@link Block}. The
- * buckets are read without a lock; they are changed under the lock of their shard only. A reader
- * who misses a block that was just taken away or put in reads it from the file once more, nothing
- * else happens.
+ * <p>{@link Block} explains why a reader never sees reused memory. Buckets are read without a lock
+ * and modified under the shard's lock. A reader that races with an insertion or eviction at worst
+ * reads the block from the file again.
  *
- * <p>Memory is given back by {@link #close}, or when the cache is garbage. A reader that is at work
- * then all the same gets an exception, and never looks at memory that is no more.
+ * <p>Memory is freed by {@link #close} or when the cache is garbage collected. A reader that is
+ * still active then gets an exception; it never accesses freed memory.
  */
 public final class BlockCache implements AutoCloseable {
 
@@ -34,13 +32,14 @@ public final class BlockCache implements AutoCloseable {
 
   private static final int UNIT_BYTES = 512;
   private static final int CHUNK_BYTES = 4 << 20;
-  private static final long SHARD_BYTES = 4L << 20; // less, and hot blocks of a shard compete
+  // in smaller shards, hot blocks evict each other
+  private static final long SHARD_BYTES = 4L << 20;
   private static final int MAX_SHARDS = 16;
 
-  /** How many rounds of the hand a block is worth: enough to cool the warmest. */
+  /** Maximum CLOCK sweeps per allocation: enough to evict the hottest unpinned block. */
   private static final int MAX_ROUNDS = 3;
 
-  /** The JVM takes half a second to say that it has no memory: not for each block. */
+  /** Backoff after a failed allocation, because the JVM takes half a second to report each one. */
   private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final Arena arena = Arena.ofShared();
@@ -50,15 +49,15 @@ public final class BlockCache implements AutoCloseable {
   private final LongAdder misses = new LongAdder();
 
   /**
-   * @param maxBytes how much memory it takes at most; the objects on the heap that describe blocks
-   *     come on top, about 80 bytes for each, and as much as an index block takes for its {@link
-   *     Guide}
+   * Creates a cache.
+   *
+   * @param maxBytes the off-heap capacity. Heap overhead is extra: about 80 bytes per block, plus
+   *     about the size of each index block for its {@link Guide}
    */
   public BlockCache(long maxBytes) {
     this(maxBytes, HugePages::allocate);
   }
 
-  /** Where the memory of chunks comes from. */
   interface Source {
     MemorySegment allocate(long bytes, Arena arena);
   }
@@ -71,55 +70,54 @@ public final class BlockCache implements AutoCloseable {
     }
   }
 
-  /** A block, pinned; null when it is not there. */
+  /** Returns a pinned block, or null on a miss. */
   @Nullable Block find(long table, long offset) {
     long hash = hash(table, offset);
     return shard(hash).find(hash, table, offset);
   }
 
   /**
-   * Room for a block, which nobody finds before it is {@link #publish}ed; pinned. Null when it is
-   * too large, everything is looked at, or there is no memory.
+   * Allocates a pinned block, which is invisible until {@link #publish}. Returns null if it is too
+   * large, all blocks are pinned, or native memory is exhausted.
    */
   @Nullable Block allocate(long table, long offset, int bytes) {
     return shard(hash(table, offset)).allocate(table, offset, bytes);
   }
 
   /**
-   * Makes a block that was filled visible to others. Returns it, or the one that somebody else put
-   * in first, pinned.
+   * Makes a filled block visible. Returns it, or a copy that another thread published first,
+   * pinned.
    */
   Block publish(Block block) {
     long hash = hash(block.table, block.offset);
     return shard(hash).publish(hash, block);
   }
 
-  /** Gives back room for a block that could not be filled. */
+  /** Frees an allocated block that could not be filled. */
   void discard(Block block) {
     shard(hash(block.table, block.offset)).discard(block);
   }
 
-  /** Forgets the blocks of a table that is deleted, except those that somebody looks at. */
+  /** Evicts the unpinned blocks of a deleted table. */
   void remove(long table) {
     for (Shard shard : shards) {
       shard.removeIf(block -> block.table == table);
     }
   }
 
-  /** Forgets all, except what somebody looks at. */
+  /** Evicts all unpinned blocks. */
   void clear() {
     for (Shard shard : shards) {
       shard.removeIf(block -> true);
     }
   }
 
-  /** Gives all memory back, at once. Nobody may read or load blocks any more. */
+  /** Frees all memory immediately. No reads or loads may follow. */
   @Override
   public void close() {
     memory.clean();
   }
 
-  /** A reader found its block in memory, or did not. */
   void asked(boolean hit) {
     (hit ? hits : misses).increment();
   }
@@ -134,7 +132,7 @@ public final class BlockCache implements AutoCloseable {
     return misses.sum();
   }
 
-  /** How many bytes are taken by blocks, with what is lost at their ends. */
+  /** Returns the bytes occupied by blocks, including padding. */
   public long bytes() {
     long bytes = 0;
     for (Shard shard : shards) {
@@ -188,9 +186,9 @@ public final class BlockCache implements AutoCloseable {
     synchronized @Nullable Block allocate(long table, long offset, int bytes) {
       int units = Math.max(1, (bytes + UNIT_BYTES - 1) / UNIT_BYTES);
       if (2 * units > chunkUnits) {
-        return null; // it would push out half of a chunk, and hardly ever find a place
+        return null; // it would evict half a chunk and rarely fit
       }
-      int row = 0; // units in front of the hand that are free
+      int row = 0; // consecutive free units that the hand has just passed
       for (int passed = 0; passed < MAX_ROUNDS * owners.length; ) {
         if (hand == owners.length) {
           hand = 0;
@@ -209,7 +207,7 @@ public final class BlockCache implements AutoCloseable {
         passed += step;
         if (row >= units) {
           int first = hand - row;
-          hand = first + units; // the rest of the row is free for the next one
+          hand = first + units; // leave the rest of the run for the next allocation
           MemorySegment chunk = chunk(first / chunkUnits);
           if (chunk == null) {
             return null;
@@ -253,7 +251,7 @@ public final class BlockCache implements AutoCloseable {
       return (long) used * UNIT_BYTES;
     }
 
-    /** The memory of a block that nobody has found yet. */
+    /** Frees an unpublished block. */
     private void free(Block block) {
       block.release();
       if (!block.drop()) {
@@ -276,7 +274,7 @@ public final class BlockCache implements AutoCloseable {
       while (before != null) {
         Block next = before.next;
         if (next == gone) {
-          before.next = gone.next; // gone keeps its own link: who stands on it goes on
+          before.next = gone.next; // the evicted block keeps its link for concurrent readers
           return;
         }
         before = next;

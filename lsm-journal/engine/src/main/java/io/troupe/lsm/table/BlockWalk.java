@@ -9,8 +9,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Steps through the entries of a block, in both directions. Keys are put together in a buffer. For
- * one thread; used again for the next block.
+ * Iterates over a block's entries in both directions, reassembling keys in a buffer. Reusable for
+ * other blocks. Not thread-safe.
  */
 final class BlockWalk {
 
@@ -18,7 +18,7 @@ final class BlockWalk {
   private static final VarHandle KEY_LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-  /** Eight bytes from the start of an entry on are of the block: see {@link #copy}. */
+  /** An eight-byte read at the start of an entry stays within the block; see {@link #copy}. */
   private static final ValueLayout.OfLong HEADER =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
@@ -26,10 +26,10 @@ final class BlockWalk {
   private MemorySegment bytes = MemorySegment.NULL;
   private int count;
 
-  /** Where the entry behind the current one starts. */
+  /** Offset of the next entry. */
   private int at;
 
-  /** The current entry; -1 in front of the first, {@link #count} behind the last. */
+  /** Index of the current entry: -1 before the first, {@link #count} after the last. */
   private int number;
 
   private long headSequence;
@@ -42,7 +42,9 @@ final class BlockWalk {
   private int valueOffset;
   private int valueLength;
 
-  /** Takes a pinned block over, and gives the one before back. Stands in front of its entries. */
+  /**
+   * Takes ownership of a pinned block, releases the previous one, and moves before the first entry.
+   */
   void take(Block taken) {
     release();
     block = taken;
@@ -51,7 +53,7 @@ final class BlockWalk {
     toStart();
   }
 
-  /** Gives the block back. */
+  /** Unpins the block. */
   void release() {
     Block held = block;
     if (held != null) {
@@ -64,18 +66,21 @@ final class BlockWalk {
     return block == null;
   }
 
-  /** In front of the first entry. */
+  /** Moves before the first entry. */
   void toStart() {
     at = block().start();
     number = -1;
   }
 
-  /** Behind the last entry. */
+  /** Moves after the last entry. */
   void toEnd() {
     number = count;
   }
 
-  /** On the first entry that is not before a version; false when all are: then behind the last. */
+  /**
+   * Moves to the first entry at or after a version. If there is none, moves to the end and returns
+   * false.
+   */
   boolean seek(byte[] target, long targetSequence) {
     number = block().firstFrom(target, targetSequence);
     if (number == count) {
@@ -105,7 +110,7 @@ final class BlockWalk {
     return true;
   }
 
-  /** Decodes the current entry, wherever the one before was. */
+  /** Decodes the current entry regardless of the previous position. */
   private void place() {
     Block taken = block();
     int behindHead = number % INTERVAL;
@@ -143,12 +148,11 @@ final class BlockWalk {
     return valueLength;
   }
 
-  /** Which entry it stands on. */
+  /** Returns the index of the current entry. */
   int number() {
     return number;
   }
 
-  /** The block that it stands in. */
   Block block() {
     Block taken = block;
     if (taken == null) {
@@ -158,12 +162,12 @@ final class BlockWalk {
   }
 
   /**
-   * Decodes an entry; returns where the next one starts. The buffer has the key of the head, or of
-   * an entry between: what that has in common with the head is as much as this one has, or more.
+   * Decodes an entry and returns the next one's offset. The buffer must hold the key of the restart
+   * entry or of an entry in between, which shares at least as long a prefix with the restart key.
    */
   private int decodeAt(int entry, boolean whole) {
-    // All of the header at once where it is short: lengths of keys in a byte each, that of the
-    // value and the tag in one or two, without a branch on which.
+    // Fast path: decode the header from one load, without branches, if the key lengths take one
+    // byte each and the value length and tag at most two.
     long header = bytes.get(HEADER, entry);
     long longer = (header >>> 23) & 1;
     long length = ((header >>> 16) & 0x7f) | ((header >>> 17) & 0x3f80 & -longer);
@@ -210,7 +214,7 @@ final class BlockWalk {
     return decoded(i, shared, rest, length, tag, whole);
   }
 
-  /** Takes over what a header says; {@code i} is where the rest of the key is. */
+  /** Sets the current entry from a decoded header. {@code i} is the offset of the key suffix. */
   private int decoded(int i, int shared, int rest, int length, long tag, boolean whole) {
     long step = tag >>> 2;
     if (whole) {
@@ -231,8 +235,8 @@ final class BlockWalk {
   }
 
   /**
-   * Copies by eight bytes: up to seven more than asked are read, which are still of the block (its
-   * keys are followed by as many at least), and written, which is room that the buffer has.
+   * Copies in eight-byte steps, overrunning by up to seven bytes. That is safe because at least
+   * seven bytes follow every key in a block, and the buffer has spare capacity.
    */
   private static void copy(MemorySegment from, int offset, byte[] to, int start, int length) {
     if (length > 64) {

@@ -8,9 +8,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Which keys a part of a table cannot have: a Bloom filter whose bits for a key all lie in one line
- * of 512 bits, so that a question touches one cache line. Ten bits a key and six probes let about
- * one key in a hundred pass that is not there. A filter is the body of a section, asked in place.
+ * The Bloom filter of a table part. All bits of a key lie in one 512-bit line, so a query touches
+ * one cache line. Ten bits per key and six probes give about 1% false positives. A filter is stored
+ * as a section and queried in place.
  */
 final class Bloom {
 
@@ -43,7 +43,7 @@ final class Bloom {
     return filter;
   }
 
-  /** Asks the filter in a piece of memory. */
+  /** Queries the filter stored in a memory range. */
   static boolean mayContain(MemorySegment memory, long offset, int length, long hash) {
     long line = offset + (long) line(hash, length / LINE_BYTES) * LINE_BYTES;
     int step = (int) hash | 1;
@@ -62,7 +62,7 @@ final class Bloom {
     return hash(key, key.length);
   }
 
-  /** As {@link #hash(byte[])}, of a key that is the start of an array. */
+  /** Like {@link #hash(byte[])}, for the first {@code length} bytes of the array. */
   static long hash(byte[] key, int length) {
     long hash = length * 0x9e3779b97f4a7c15L;
     int at = 0;
@@ -76,7 +76,7 @@ final class Bloom {
     return mix(mix(hash ^ rest) + 0x632be59bd9b4e019L);
   }
 
-  /** The upper half chooses the line, the lower one the bits. */
+  /** The hash's upper half selects the line; its lower half selects the bits. */
   private static int line(long hash, int lines) {
     return (int) (((hash >>> 32) * lines) >>> 32);
   }

@@ -8,13 +8,13 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Which part of a table holds a key: for each part a version that is not before its last one, with
- * the first eight bytes of its key apart for the search, and where its filter and its index block
- * are. All of a table's structure that stays in memory.
+ * A table's top-level index, the <em>fence</em>, which is its only index that stays in memory. For
+ * each part it has an upper-bound version, that key's first eight bytes for fast search, and the
+ * locations of the filter and index block.
  */
 final class Fence {
 
-  private static final int POST_BYTES = 34; // and the key
+  private static final int POST_BYTES = 34; // excluding the key
 
   private final long[] prefixes;
   private final byte[][] keys;
@@ -73,9 +73,9 @@ final class Fence {
   }
 
   /**
-   * Reads one.
+   * Decodes a fence.
    *
-   * @throws BufferUnderflowException when the bytes are none; a repair takes any section for one
+   * @throws BufferUnderflowException if the bytes are not a fence; repair tries arbitrary sections
    */
   static Fence decode(ByteBuffer fence) {
     int count = fence.getInt();
@@ -100,7 +100,7 @@ final class Fence {
     return keys.length;
   }
 
-  /** The last key of a part, or one between it and the first one of the next. */
+  /** Returns a part's separator: its last key, or a key between that and the next part's first. */
   byte[] key(int part) {
     return keys[part];
   }
@@ -122,14 +122,14 @@ final class Fence {
   }
 
   /**
-   * The part that holds the first version not before the given one; {@link #parts} when all are
-   * before.
+   * Returns the part with the first version at or after the given one, or {@link #parts} if there
+   * is none.
    */
   int find(byte[] key, long sequence) {
     return find(key, key.length, sequence);
   }
 
-  /** As {@link #find(byte[], long)}, of a key that is the start of an array. */
+  /** Like {@link #find(byte[], long)}, for the first {@code keyLength} bytes of the array. */
   int find(byte[] key, int keyLength, long sequence) {
     long prefix = Keys.prefix(key, keyLength);
     int low = 0;

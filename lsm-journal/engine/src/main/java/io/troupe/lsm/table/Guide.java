@@ -5,22 +5,21 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a key has its place in an index block, without a look at the block in most cases: what all
- * keys start with, and of each the eight bytes behind that. Keys that have these in common, too,
- * have a guide of their own if they share all eight; else they are told apart by the block itself.
+ * Locates a key in an index block, usually without reading the block. A node stores its keys'
+ * common prefix and each key's next eight bytes. Keys that share all eight get a child node; other
+ * ties are resolved in the block itself.
  *
- * <p>On the heap, beside a block that is in memory: about ten bytes for each of its entries.
- * Immutable.
+ * <p>Immutable. Lives on the heap while its block is in memory, and uses about ten bytes per entry.
  */
 final class Guide {
 
-  /** Places are kept in 16 bits; larger blocks do without. */
+  /** Entry numbers are stored in 16 bits, so larger blocks get no trie. */
   private static final int MAX_ENTRIES = Character.MAX_VALUE;
 
   private final byte[] common;
-  private final int known; // how many bytes of it were compared before
-  private final long[] prefixes; // ascending, each once
-  private final char[] first; // the first entry of each, and one more for the end
+  private final int known; // prefix bytes already compared by parent nodes
+  private final long[] prefixes; // ascending and distinct
+  private final char[] first; // first entry per prefix, plus an end marker
   private final @Nullable Guide @Nullable [] deeper;
 
   private Guide(byte[][] keys, int from, int to, int known, int depth) {
@@ -53,7 +52,7 @@ final class Guide {
     this.deeper = below == null ? null : Arrays.copyOf(below, count);
   }
 
-  /** The guide of a block that is filled; null when it is too large for one. */
+  /** Builds the trie of a filled block, or returns null if the block has too many entries. */
   static @Nullable Guide of(Block block) {
     int count = block.count();
     if (count > MAX_ENTRIES) {
@@ -61,7 +60,7 @@ final class Guide {
     }
     byte[][] keys = new byte[count][];
     var walk = new BlockWalk();
-    walk.take(block); // which stays pinned by who has it
+    walk.take(block); // the caller keeps its pin
     for (int i = 0; i < count; i++) {
       walk.next();
       keys[i] = Arrays.copyOf(walk.key(), walk.keyLength());
@@ -69,7 +68,7 @@ final class Guide {
     return new Guide(keys, 0, count, 0, shared(keys[0], keys[count - 1]));
   }
 
-  /** As {@link Block#firstFrom}, of the block that it is of. */
+  /** Implements {@link Block#firstFrom} for this trie's block. */
   int firstFrom(Block block, byte[] key, long sequence) {
     Guide guide = this;
     while (true) {
@@ -99,12 +98,12 @@ final class Guide {
     }
   }
 
-  /** The first prefix that is not below one. */
+  /** Returns the index of the first stored prefix at or above the given one. */
   private int lowest(long prefix) {
     long[] all = prefixes;
     int low = 0;
     int count = all.length;
-    while (count > 0) { // without a branch on what was found: nobody can foretell it
+    while (count > 0) { // branch-free, because the comparison is unpredictable
       int half = count >>> 1;
       boolean below = Long.compareUnsigned(all[low + half], prefix) < 0;
       low = below ? low + half + 1 : low;

@@ -10,9 +10,9 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Memory that is real only where it was touched, in pages of 2 MiB if the kernel has them: what is
- * read here and there in a large cache waits for the translation of addresses as long as for the
- * memory itself. Where that is not to be had, memory as usual.
+ * Allocates lazily committed memory in 2 MiB transparent huge pages, because random reads in a
+ * large cache otherwise spend as long on TLB misses as on memory access. Falls back to ordinary
+ * memory.
  */
 final class HugePages {
 
@@ -24,7 +24,7 @@ final class HugePages {
 
   private HugePages() {}
 
-  /** Zeroed; given back with the arena. */
+  /** Allocates zeroed memory that is freed with the arena. */
   static MemorySegment allocate(long bytes, Arena arena) {
     if (bytes >= HUGE_BYTES && Calls.AVAILABLE) {
       long address = Calls.map(bytes + HUGE_BYTES);
@@ -35,14 +35,14 @@ final class HugePages {
     return arena.allocate(bytes, 64);
   }
 
-  @SuppressWarnings("restricted") // the mapping is as large as is said here
+  @SuppressWarnings("restricted") // the mapping covers the requested size
   private static MemorySegment segment(long address, long bytes, Arena arena) {
     long aligned = (address + HUGE_BYTES - 1) & -HUGE_BYTES;
     return MemorySegment.ofAddress(aligned)
         .reinterpret(bytes, arena, gone -> Calls.unmap(address, bytes + HUGE_BYTES));
   }
 
-  /** Of the C library, on Linux, whose constants these are. */
+  /** C library calls, used only on Linux because the constants are Linux's. */
   private static final class Calls {
 
     static final boolean AVAILABLE = System.getProperty("os.name", "").equals("Linux");
@@ -59,7 +59,7 @@ final class HugePages {
 
     private Calls() {}
 
-    @SuppressWarnings("restricted") // the descriptors are those of the manual
+    @SuppressWarnings("restricted") // the descriptors match the man pages
     private static MethodHandle handle(String name, FunctionDescriptor descriptor) {
       Linker linker = Linker.nativeLinker();
       return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), descriptor);
@@ -72,7 +72,7 @@ final class HugePages {
                 MMAP.invokeExact(
                     0L, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE, -1, 0L);
         if (address != MAP_FAILED) {
-          // A hint: where it fails, pages are small.
+          // Only a hint: on failure, normal pages are used.
           int unused = (int) MADVISE.invokeExact(address, bytes, MADV_HUGEPAGE);
         }
         return address;

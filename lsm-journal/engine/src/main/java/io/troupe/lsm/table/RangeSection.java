@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Deletes of ranges as a section of a table. Layout: {@link TableFormat}. */
+/** Encodes and decodes a table's range tombstone section. See {@link TableFormat}. */
 final class RangeSection {
 
   private RangeSection() {}

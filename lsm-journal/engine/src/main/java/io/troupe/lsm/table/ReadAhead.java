@@ -8,17 +8,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers for what cursors read ahead, used again: fresh ones would be garbage that only a
- * collection of the heap gives back. Thread-safe.
+ * Pools the cursors' read-ahead buffers, because only a garbage collection frees a discarded direct
+ * buffer. Thread-safe.
  */
 final class ReadAhead {
 
   static final int BUFFER_BYTES = 256 << 10;
 
-  /** More than merges have open at a time. */
+  /** More buffers than compactions use concurrently. */
   private static final int MAX_SPARE = 64;
 
-  /** The JVM takes half a second to say that it has no memory: not for each block. */
+  /** Backoff after a failed allocation, because the JVM takes half a second to report each one. */
   private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final MemoryBudget budget;
@@ -30,7 +30,7 @@ final class ReadAhead {
     budget.keepsSpare(this::giveSpareBack);
   }
 
-  /** Memtables have no use for them. */
+  /** Returns the idle buffers' memory to the budget, so that memtables can use it. */
   private void giveSpareBack() {
     int given;
     synchronized (this) {
@@ -40,7 +40,7 @@ final class ReadAhead {
     budget.giveBack((long) given * BUFFER_BYTES);
   }
 
-  /** A buffer; null when there is no memory for it, and the cursor reads block by block. */
+  /** Returns a buffer, or null if memory is short; the cursor then reads block by block. */
   @Nullable ByteBuffer take() {
     synchronized (this) {
       ByteBuffer used = spare.poll();
@@ -63,7 +63,7 @@ final class ReadAhead {
     return fresh;
   }
 
-  /** Takes back a buffer that nobody looks at any more. */
+  /** Takes back a buffer that is no longer in use. */
   void giveBack(ByteBuffer buffer) {
     synchronized (this) {
       if (spare.size() < MAX_SPARE && !budget.isOverdrawn()) {

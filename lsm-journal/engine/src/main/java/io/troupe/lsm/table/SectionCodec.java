@@ -16,15 +16,18 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bodies to sections and back: compression, trailer, checksum. Layout: {@link TableFormat}. For one
- * thread at a time; compressors and buffers are used again.
+ * Encodes and decodes table sections: compression, trailer and checksum (see {@link TableFormat}).
+ * Reuses its compressors and buffers. Not thread-safe.
  */
 final class SectionCodec {
 
-  /** A body has to shrink by this part to be stored compressed: reading the others is faster. */
+  /**
+   * A body is stored compressed only if it shrinks by this fraction, because plain ones read
+   * faster.
+   */
   private static final int WORTHWHILE_PART = 8;
 
-  /** A buffer of this size stays, a larger one goes with the block that needed it. */
+  /** Larger buffers are not kept for reuse. */
   private static final int KEPT_BYTES = 1 << 18;
 
   private final CRC32C crc = new CRC32C();
@@ -36,7 +39,7 @@ final class SectionCodec {
   private byte[] section = new byte[0];
   private ByteBuffer input = NativeMemory.buffer(8 << 10);
 
-  /** The section of a body, as it goes to an offset of a file. Valid until the next call. */
+  /** Encodes a body as the section for a file offset. The result is valid until the next call. */
   ByteBuffer encode(
       byte[] body, int length, Compression compression, long fileNumber, long offset) {
     Compressor compressor = compressor(compression);
@@ -59,7 +62,7 @@ final class SectionCodec {
     return bytes.putInt(checksum(fileNumber, offset)).flip();
   }
 
-  /** A buffer for a section that is read; valid until the next call. */
+  /** Returns a buffer to read a section into, valid until the next call. */
   ByteBuffer input(int length) {
     if (length > KEPT_BYTES) {
       return NativeMemory.buffer(length);
@@ -95,7 +98,7 @@ final class SectionCodec {
     return length;
   }
 
-  /** Puts the body of a section that verified into memory of the body's length. */
+  /** Decompresses a verified section into memory of exactly the body's length. */
   void decode(ByteBuffer bytes, MemorySegment body, String file, long offset)
       throws CorruptionException {
     int storedBytes = bytes.remaining() - TableFormat.TRAILER_BYTES;

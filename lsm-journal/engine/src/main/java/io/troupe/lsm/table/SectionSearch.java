@@ -4,13 +4,13 @@ import io.troupe.lsm.CorruptionException;
 import java.nio.ByteBuffer;
 
 /**
- * Finds where a section ends when nothing says so: where a trailer stands whose checksum holds. The
- * checksum covers where the section starts and in which file, so that bytes of another place are
- * not taken for one. What it reads for that is bounded. For one thread.
+ * Finds the end of a section without an index, by searching for a trailer with a matching checksum.
+ * The checksum covers the file number and offset, so misplaced bytes cannot match. The total work
+ * is bounded. Not thread-safe.
  */
 final class SectionSearch {
 
-  /** Looked at in some seconds. */
+  /** The search budget, a few seconds of work. */
   private static final long MAX_BYTES = 4L << 30;
 
   /** A body has one entry of 16 MiB at most, or many small ones. */
@@ -28,11 +28,11 @@ final class SectionSearch {
   }
 
   /**
-   * The length of the section that starts at a place of some bytes; 0 when none does.
+   * Returns the length of the section that starts at a position, or 0 if none does.
    *
-   * @param bytes a part of the file, from position 0 to the limit
-   * @param from where in it the section starts
-   * @param offset the same, counted in the file
+   * @param bytes a region of the file, from position 0 to the limit
+   * @param from the section's start in the region
+   * @param offset the section's start in the file
    */
   int lengthAt(ByteBuffer bytes, int from, long offset) {
     for (int end = from + TableFormat.TRAILER_BYTES; end <= bytes.limit() && left > 0; end++) {
@@ -54,7 +54,7 @@ final class SectionSearch {
     return 0;
   }
 
-  /** Whether that is a section, from position to limit. */
+  /** Whether the buffer's remaining bytes are a valid section. */
   boolean verifies(ByteBuffer section, long offset) {
     try {
       codec.verify(section, file, number, offset);

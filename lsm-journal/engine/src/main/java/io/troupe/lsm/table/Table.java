@@ -13,13 +13,13 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table that was opened. Thread-safe. The fence and the ranges are in memory; filters, index
- * blocks and data blocks come and go by the {@link BlockCache}.
+ * An open table. Its fence and range tombstones are in memory; filters, index blocks and data
+ * blocks are loaded through the {@link BlockCache}. Thread-safe.
  *
- * <p>The file may be closed while others still look at the table: what it says goes on to be true,
- * since tables do not change, and {@link TableCache} opens the file again for what is not in
- * memory. The file is counted: it is closed when the cache of tables has let it go and the last
- * read is through. Only the interruption of a thread that reads closes it earlier.
+ * <p>The object stays usable after its file is closed, because tables are immutable and {@link
+ * TableCache} reopens the file on a cache miss. The file is reference-counted: it closes once the
+ * table cache has evicted it and the last read has finished, or earlier if a reading thread is
+ * interrupted.
  */
 final class Table {
 
@@ -27,17 +27,17 @@ final class Table {
   private final String name;
   private final DiskFile file;
   private final long sectionsEnd;
-  private final AtomicInteger users = new AtomicInteger(1); // the cache of tables is one
+  private final AtomicInteger users = new AtomicInteger(1); // the table cache holds one
   private final Fence fence;
   private final RangeTombstones ranges;
   private final TableCache tables;
 
-  // Where those that are in the cache were last seen: saves the search.
+  // Direct references to cached blocks, which save the hash lookup.
   private final AtomicReferenceArray<@Nullable Block> filters;
   private final AtomicReferenceArray<@Nullable Block> indices;
   private final AtomicReferenceArray<@Nullable AtomicReferenceArray<@Nullable Block>> data;
 
-  /** Set by readers, cleared by the cache of tables as its hand passes; races are harmless. */
+  /** The table cache's CLOCK bit, set by readers. Races are harmless. */
   boolean referenced = true;
 
   private Table(
@@ -121,12 +121,12 @@ final class Table {
     return ranges;
   }
 
-  /** Where the sections end. */
+  /** Returns the offset of the footer. */
   long sectionsEnd() {
     return sectionsEnd;
   }
 
-  /** As {@link io.troupe.lsm.memtable.SkipList#find}. */
+  /** Looks up a key, like {@link io.troupe.lsm.memtable.SkipList#find}. */
   boolean find(byte[] key, long hash, long sequence, Found answer) throws IOException {
     int part = fence.find(key, sequence);
     if (part == fence.parts() || !mayContain(part, hash)) {
@@ -165,9 +165,9 @@ final class Table {
   }
 
   /**
-   * The data block of an entry of an index block, pinned.
+   * Returns the pinned data block that an index entry points to.
    *
-   * @param window what its cursor read ahead; null for a single block
+   * @param window the cursor's read-ahead window; null for a point lookup
    */
   Block data(int part, Block index, int entry, boolean keep, @Nullable Window window)
       throws IOException {
@@ -194,7 +194,7 @@ final class Table {
     return block;
   }
 
-  /** Whether it may have versions of the key that is the start of an array. */
+  /** Whether the table may contain the key in the first {@code keyLength} bytes of the array. */
   boolean mayHave(byte[] key, int keyLength, long hash) throws IOException {
     int part = fence.find(key, keyLength, Long.MAX_VALUE);
     return part < fence.parts() && mayContain(part, hash);
@@ -216,7 +216,7 @@ final class Table {
     return may;
   }
 
-  /** False when the file is closed already: to be looked up again. */
+  /** Adds a reference to the file. Returns false if it is already closed and must be reopened. */
   boolean retain() {
     while (true) {
       int now = users.get();
@@ -229,14 +229,14 @@ final class Table {
     }
   }
 
-  /** The last one to let go closes the file. */
+  /** Drops a reference, and closes the file after the last one. */
   void release() throws IOException {
     if (users.decrementAndGet() == 0) {
       file.close();
     }
   }
 
-  /** Fills a buffer from the file, which is retained. */
+  /** Fills a buffer from the file. The caller must hold a reference. */
   void read(long offset, ByteBuffer target) throws IOException {
     int length = target.remaining();
     if (file.read(offset, target) != length) {
@@ -261,7 +261,7 @@ final class Table {
     return body;
   }
 
-  /** Whether a section can be where something says that it is. */
+  /** Checks that a section lies within the file. */
   static void check(String name, long offset, int length, long end) throws CorruptionException {
     if (offset < 0 || length < TableFormat.TRAILER_BYTES || offset > end - length) {
       throw new CorruptionException(

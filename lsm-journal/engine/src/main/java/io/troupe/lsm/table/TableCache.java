@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** Opens tables when they are read, and keeps a bounded number of them open. Thread-safe. */
 public final class TableCache {
 
-  /** Codecs, with their buffers, that wait for the next reader: more than disks serve at once. */
+  /** Maximum number of pooled codecs: more than the reads that a disk serves concurrently. */
   private static final int MAX_IDLE_CODECS = 32;
 
   private static final int RECENT_TABLES = 1 << 10;
@@ -32,7 +32,7 @@ public final class TableCache {
   private final ConcurrentHashMap<Long, Table> open = new ConcurrentHashMap<>();
   private final ArrayDeque<Long> order = new ArrayDeque<>();
 
-  /** Those of {@link #open} that were looked up last, each where its number says. */
+  /** A direct-mapped cache of recently used open tables, indexed by table number. */
   private final AtomicReferenceArray<@Nullable Table> recent =
       new AtomicReferenceArray<>(RECENT_TABLES);
 
@@ -44,7 +44,9 @@ public final class TableCache {
   }
 
   /**
-   * @param memory what cursors read ahead comes out of it
+   * Creates a cache.
+   *
+   * @param memory the budget charged for read-ahead buffers
    */
   public TableCache(Disk disk, BlockCache cache, int maxOpen, MemoryBudget memory) {
     this.disk = disk;
@@ -58,10 +60,10 @@ public final class TableCache {
   }
 
   /**
-   * The newest version of a key in a table that is not newer than a sequence number.
+   * Finds a table's newest version of a key up to {@code sequence}.
    *
-   * @param answer says which, when there is one; to be released
-   * @return whether there is one
+   * @param answer receives the version; the caller must release it
+   * @return whether a version was found
    */
   public boolean find(long table, byte[] key, long hash, long sequence, Found answer)
       throws IOException {
@@ -69,27 +71,27 @@ public final class TableCache {
   }
 
   /**
-   * Whether a table may have versions of a key, which is the start of an array: asks its filter.
+   * Queries a table's Bloom filter for the key in the first {@code keyLength} bytes of the array.
    */
   public boolean mayHave(long table, byte[] key, int keyLength) throws IOException {
     long hash = Bloom.hash(key, keyLength);
     return table(table).mayHave(key, keyLength, hash);
   }
 
-  /** The hash of a key for {@link #find}: computed once for all tables that are asked. */
+  /** Hashes a key for {@link #find}, once for all tables. */
   public static long hash(byte[] key) {
     return Bloom.hash(key);
   }
 
-  /** The deletes of ranges in a table. In memory while it is open. */
+  /** Returns a table's range tombstones, which stay in memory while it is open. */
   public RangeTombstones ranges(long table) throws IOException {
     return table(table).ranges();
   }
 
   /**
-   * The versions of a table from a key on, in order.
+   * Opens an ascending cursor at a key.
    *
-   * @param keep whether blocks are put into the cache; without, it reads ahead from the start
+   * @param keep whether to add blocks to the cache; if false, read-ahead starts immediately
    */
   public EntryCursor ascending(long table, byte[] from, boolean keep) throws IOException {
     var cursor = new TableCursor(table(table), false, keep, readAhead);
@@ -116,7 +118,7 @@ public final class TableCache {
     return placed(cursor, cursor::toEnd);
   }
 
-  /** Reads all of a table, so that whatever does not verify is reported. */
+  /** Reads a whole table to detect corruption. */
   public void verify(long number) throws IOException {
     Table table = table(number);
     for (int part = 0; part < table.fence().parts(); part++) {
@@ -124,7 +126,7 @@ public final class TableCache {
     }
     try (EntryCursor all = ascending(number, new byte[0], false)) {
       while (all.next()) {
-        // each block is checked as it comes
+        // loading a block verifies it
       }
     }
   }
@@ -138,7 +140,7 @@ public final class TableCache {
     cache.remove(table);
   }
 
-  /** Closes all; later reads fail. */
+  /** Closes all tables. Later reads fail. */
   public void close() throws IOException {
     synchronized (order) {
       closed = true;
@@ -153,10 +155,10 @@ public final class TableCache {
   }
 
   /**
-   * A block of entries, from memory or from the file, pinned.
+   * Returns a pinned data or index block from the cache or the file.
    *
-   * @param keep whether it is put into the cache
-   * @param window what its cursor read ahead; null for a single block
+   * @param keep whether to add it to the cache
+   * @param window the cursor's read-ahead window; null for a single block
    */
   Block block(Table table, long offset, int length, boolean keep, @Nullable Window window)
       throws IOException {
@@ -165,12 +167,12 @@ public final class TableCache {
     return cached != null ? cached : load(table, offset, length, keep, true, window);
   }
 
-  /** A reader found a block without asking for it. */
+  /** Counts a hit that bypassed the cache lookup. */
   void seen() {
     cache.asked(true);
   }
 
-  /** A filter, pinned. */
+  /** Returns a pinned filter. */
   Block filter(Table table, long offset, int length) throws IOException {
     Block cached = cache.find(table.number(), offset);
     return cached != null ? cached : load(table, offset, length, true, false, null);
@@ -217,9 +219,8 @@ public final class TableCache {
   }
 
   /**
-   * Fills a buffer from the file of a table, opened again when it is found closed. A thread that
-   * reads while it is interrupted closes the file under everyone: the interruption is put off until
-   * it has read.
+   * Fills a buffer from a table's file, reopening the file if it was closed. An interrupted read
+   * closes the channel for all threads, so the interrupt is deferred until the read has succeeded.
    */
   void read(Table table, long offset, ByteBuffer target) throws IOException {
     boolean interrupted = false;
@@ -268,7 +269,7 @@ public final class TableCache {
   }
 
   /**
-   * A table that is open, or was until a moment ago; which makes no difference, see {@link Table}.
+   * Returns a table, opening it if necessary. Concurrent eviction is harmless; see {@link Table}.
    */
   private Table table(long number) throws IOException {
     int place = (int) number & (RECENT_TABLES - 1);
@@ -304,7 +305,7 @@ public final class TableCache {
     }
   }
 
-  /** Lets a table go, unless somebody did so before. */
+  /** Evicts a table unless another thread already has. */
   private void drop(long number, Table table) throws IOException {
     boolean present;
     synchronized (order) {
@@ -319,12 +320,12 @@ public final class TableCache {
     }
   }
 
-  /** So that the file is opened at most once more, not for each read. */
+  /** Clears a closed table's slot, so that its file is reopened once rather than for each read. */
   private void forgetRecent(long number, Table gone) {
     recent.compareAndSet((int) number & (RECENT_TABLES - 1), gone, null);
   }
 
-  /** Others are not held up: the disk may be slow, and memory short. */
+  /** Opens a table outside the lock, because it may wait for the disk or for memory. */
   private Table open(long number) throws IOException {
     synchronized (order) {
       requireOpen();
@@ -348,7 +349,7 @@ public final class TableCache {
     }
   }
 
-  /** Returns the table, or the one that somebody else opened first. */
+  /** Adds a table and returns it, or returns the one that another thread opened first. */
   private Table keep(long number, Table opened) throws IOException {
     synchronized (order) {
       Table present = open.get(number);

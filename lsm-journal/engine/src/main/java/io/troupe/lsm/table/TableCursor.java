@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Steps through the versions of a table: parts of the fence, entries of their index blocks, entries
- * of data blocks. Holds one index block and one data block pinned.
+ * Iterates over a table's entries through its fence, index blocks and data blocks. Pins one index
+ * block and one data block at a time.
  */
 final class TableCursor implements EntryCursor {
 
@@ -18,11 +18,13 @@ final class TableCursor implements EntryCursor {
   private final BlockWalk index = new BlockWalk();
   private final BlockWalk data = new BlockWalk();
   private int part;
-  private boolean onNext; // the entry that next() goes to is the current one already
+  private boolean onNext; // next() must return the current entry without moving
   private boolean ended;
 
   /**
-   * @param keep whether blocks are put into the cache: not for what is read once only
+   * Creates a cursor.
+   *
+   * @param keep whether to add blocks to the cache; false for one-time reads
    */
   TableCursor(Table table, boolean descending, boolean keep, ReadAhead buffers) {
     this.table = table;
@@ -32,8 +34,8 @@ final class TableCursor implements EntryCursor {
   }
 
   /**
-   * Goes in front of the first version of a key (ascending), or behind the last version before it
-   * (descending).
+   * Positions the cursor so that the next entry is the first at or after a key (ascending), or the
+   * last before it (descending).
    */
   void seek(byte[] key) throws IOException {
     Fence fence = table.fence();
@@ -120,9 +122,9 @@ final class TableCursor implements EntryCursor {
     return true;
   }
 
-  /** The data block of the entry of the index. */
+  /** Loads the data block of the current index entry. */
   private void takeData() throws IOException {
-    data.release(); // before the window's room is used again
+    data.release(); // before the window's memory is reused
     data.take(table.data(part, index.block(), index.number(), keep, window));
   }
 

@@ -8,8 +8,9 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * The layout of a table, {@code <file number in 16 hex digits>.sst}. Numbers of fixed size are
- * big-endian; a varint has seven bits a byte, the lowest first, the top bit says that more follow.
+ * The layout of a table, {@code <file number in 16 hex digits>.sst}. Fixed-size numbers are
+ * big-endian. Varints have seven bits per byte, least significant first, with the top bit as
+ * continuation flag.
  *
  * <pre>
  * file:     | data block | … | filter | index block | data block | … | filter | index block | ranges | fence | footer |
@@ -34,60 +35,61 @@ import java.util.zip.CRC32C;
  *                                                             sequence number
  * </pre>
  *
- * <p>Everything but the footer is a section: data blocks, filters, index blocks, ranges, fence. Its
- * length in the places that name it counts the 9 bytes at its end. The checksum covers what is on
- * disk, and the file number and the offset (u64 each): a section that was written to another place
- * does not verify.
+ * <p>Everything except the footer is a section: data blocks, filters, index blocks, range
+ * tombstones and the fence. Stored section lengths include the 9-byte trailer. The checksum covers
+ * the stored bytes, the file number and the offset (u64 each), so a misplaced section fails
+ * verification.
  *
- * <p>Entries are ordered by key ascending, then sequence number descending. Each 16th, a head, has
- * its whole key; the others have the first {@code shared} bytes, and no more, in common with the
- * head before them, so that any can be read without those between. The varint behind the value's
- * length is {@code sequence << 2 | kind} in a head, and otherwise {@code zigzag(sequence - sequence
- * of the head) << 2 | kind}.
+ * <p>Entries are ordered by ascending key, then descending sequence number. Every 16th is a restart
+ * entry with a full key. The others share exactly {@code shared} bytes with the preceding restart
+ * entry, so each can be decoded without those in between. The varint after the value length is
+ * {@code sequence << 2 | kind} in a restart entry, and otherwise {@code zigzag(sequence - restart
+ * sequence) << 2 | kind}.
  *
- * <p>The trailer is the number of entries; its top bit says that offsets have four bytes, the next
- * one that there are tags: a byte of the hash of each key, so that a search for one key looks at
- * that entry only. Data blocks have them, index blocks have not.
+ * <p>A block's trailer holds the entry count. Its top bit marks four-byte offsets, and the next bit
+ * marks hash tags: one byte of each key's hash, which lets a point lookup skip other entries. Only
+ * data blocks have hash tags.
  *
- * <p>An index block is a block with an entry for each data block of its part: key and sequence are
- * not before the last version in the data block and before the first one of the next, the value is
- * the offset and the length of the data block as varints. The fence has as much for each part; only
- * it stays in memory while a table is open. The filter of a part has the keys of all its versions.
+ * <p>An index block has one entry per data block of its part. The entry's key and sequence number
+ * are at or after the data block's last version and before the next block's first; its value is the
+ * block's offset and length as varints. The fence has the same information per part, and is the
+ * only index that stays in memory while the table is open. A part's filter contains all of its
+ * keys.
  *
- * <p>A table of ranges only has no part.
+ * <p>A table with only range tombstones has no parts.
  */
 public final class TableFormat {
 
   static final int FOOTER_BYTES = 88;
   static final int CRC_BYTES = 4;
 
-  /** What a section has behind its body. */
+  /** Size of a section's trailer. */
   static final int TRAILER_BYTES = 9;
 
-  /** Entries from one whole key to the next. */
+  /** Number of entries from one restart entry to the next. */
   static final int RESTART_INTERVAL = 16;
 
-  /** A block's trailer: offsets of four bytes, tags, how many entries. */
+  /** Masks for a block's trailer: four-byte offsets, hash tags and entry count. */
   static final int BLOCK_WIDE = 1 << 31;
 
   static final int BLOCK_TAGGED = 1 << 30;
   static final int BLOCK_COUNT = BLOCK_TAGGED - 1;
 
-  /** Behind the last entry of a block there are as many bytes at least. */
+  /** Minimum number of bytes after a block's last entry. */
   static final int BLOCK_TRAILER_BYTES = 6;
 
   private static final int MAGIC = 0x54525354; // TRST
   private static final int VERSION = 3;
   private static final String SUFFIX = ".sst";
 
-  /** Of a section's trailer: by number, so that the order of the enum is free. */
+  /** Compression by on-disk code, independent of the enum's order. */
   private static final Compression[] COMPRESSIONS = {
     Compression.NONE, Compression.LZ4, Compression.ZSTD
   };
 
   private TableFormat() {}
 
-  /** The byte of a key's hash that is in the block; others choose bits of the filter. */
+  /** Returns the hash byte stored in data blocks. Other bytes select the filter bits. */
   static byte tag(long hash) {
     return (byte) (hash >>> 56);
   }

@@ -22,15 +22,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what verifies of a table of which a part does not, whichever that is. Fence and index
- * blocks say where sections are; where they are broken too, sections follow each other, and behind
- * one that is broken the next is searched for. An entry is given only when the checksum of its
- * block holds, which covers the number of the table and the place in it, and when it is behind the
- * entry before it. Holds the file in memory. For one thread, once.
+ * Recovers the intact parts of a corrupt table. Sections are located through the fence and index
+ * blocks. If those are damaged too, sections are read consecutively, with a search for the next one
+ * after each corrupt section. An entry is returned only if it sorts after the previous one and its
+ * block's checksum, which covers table number and offset, matches. Loads the whole file into
+ * memory. Single-use and not thread-safe.
  */
 public final class TableSalvage {
 
-  /** Receives what the table still has, entries in order. */
+  /** Receives the recovered entries in order, and the losses. */
   public interface Visitor {
 
     /** An entry; the arguments are valid during the call. */
@@ -44,26 +44,25 @@ public final class TableSalvage {
         int valueLength)
         throws IOException;
 
-    /** A delete of a range, after all entries. */
+    /** A range tombstone, reported after all entries. */
     void range(RangeTombstone range) throws IOException;
 
     /**
-     * Entries are lost: of keys from the one before to the one behind, which may have lost versions
-     * themselves.
+     * Reports lost entries between two keys, which may themselves have lost versions.
      *
-     * @param before none when nothing in front of it can be read
-     * @param behind none when nothing behind it can be read
+     * @param before the last readable key before the gap, if any
+     * @param behind the first readable key after the gap, if any
      */
     void lost(long offset, Optional<byte[]> before, Optional<byte[]> behind);
 
-    /** Deletes of ranges are lost, it is not known of which keys. */
+    /** Reports lost range tombstones, whose keys are unknown. */
     void rangesLost(long offset);
   }
 
-  /** What a hint says of a section. */
+  /** A section's length and type according to the fence or an index block. */
   private record Place(int length, boolean data) {}
 
-  /** How long a section may be whose start is searched for too: blocks have 4 KiB, mostly. */
+  /** Maximum length of a section whose start is unknown. Most blocks have 4 KiB. */
   private static final int NEAR_BYTES = 64 << 10;
 
   private final String name;
@@ -78,7 +77,7 @@ public final class TableSalvage {
   private int end; // of data blocks, filters and index blocks
   private Optional<byte[]> last = Optional.empty();
   private long lastSequence;
-  private int lostAt = -1; // what was lost and not told yet
+  private int lostAt = -1; // offset of a loss not yet reported
 
   private TableSalvage(long number, Visitor visitor) {
     this.number = number;
@@ -88,9 +87,9 @@ public final class TableSalvage {
   }
 
   /**
-   * Reads a table.
+   * Salvages a table.
    *
-   * @return the index that the table says it belongs to; none when its footer does not verify
+   * @return the index id from the footer, or empty if the footer is corrupt
    */
   public static OptionalInt read(Disk disk, long number, Visitor visitor) throws IOException {
     var salvage = new TableSalvage(number, visitor);
@@ -125,7 +124,7 @@ public final class TableSalvage {
       end = file.limit();
     }
     sections();
-    // The file may have been cut anywhere, also where a section ends.
+    // The file may have been truncated anywhere, even at a section boundary.
     boolean cut = fence.isEmpty() && footer.isEmpty();
     if (lostAt >= 0 || cut) {
       visitor.lost(lostAt >= 0 ? lostAt : at, last, Optional.empty());
@@ -153,7 +152,7 @@ public final class TableSalvage {
   }
 
   /**
-   * The fence stands in front of the footer and is not compressed: it can be found from its end.
+   * Locates the fence. It is uncompressed and precedes the footer, so its trailer gives its start.
    */
   private int fenceAt(Optional<TableFormat.Footer> footer, int footerAt) {
     if (footer.isPresent()) {
@@ -173,7 +172,7 @@ public final class TableSalvage {
       ByteBuffer bytes =
           ByteBuffer.wrap(body(from, footerAt - from).toArray(ValueLayout.JAVA_BYTE));
       Fence fence = Fence.decode(bytes);
-      // Of a file that was cut it may be another section.
+      // In a truncated file, this may be some other section.
       return bytes.hasRemaining() || !isInFrontOf(from, fence)
           ? Optional.empty()
           : Optional.of(fence);
@@ -182,7 +181,7 @@ public final class TableSalvage {
     }
   }
 
-  /** Whether all parts that a fence names are in front of it. */
+  /** Whether all parts that a fence references precede the given offset. */
   private static boolean isInFrontOf(int place, Fence fence) {
     for (int part = 0; part < fence.parts(); part++) {
       if (!isInFrontOf(place, fence.filterOffset(part), fence.filterLength(part))
@@ -197,7 +196,7 @@ public final class TableSalvage {
     return offset >= 0 && length >= 0 && offset <= place - length;
   }
 
-  /** Notes where sections are; returns where the last part ends. */
+  /** Records the known section locations and returns the end of the last part. */
   private int hints(Fence fence) throws IOException {
     int behind = 0;
     for (int part = 0; part < fence.parts(); part++) {
@@ -242,7 +241,7 @@ public final class TableSalvage {
     }
   }
 
-  /** Where the next section starts of which that is known. */
+  /** Returns the next known section offset. */
   private int next() {
     Map.Entry<Long, Place> next = places.higherEntry((long) at);
     return next == null || next.getKey() > end ? end : (int) (long) next.getKey();
@@ -252,7 +251,7 @@ public final class TableSalvage {
     return file.duplicate().limit(limit);
   }
 
-  /** Moves to where a section starts behind one that is broken. */
+  /** Advances past a corrupt section to the start of the next one. */
   private void gap(@Nullable Place place) {
     if ((place == null || place.data()) && lostAt < 0) {
       lostAt = at;
@@ -276,12 +275,12 @@ public final class TableSalvage {
     try {
       MemorySegment body = body(at, length);
       block = new Block(body, 0, (int) body.byteSize(), number, at, -1);
-      block.parseData(name); // not when it is an index block or a filter
+      block.parseData(name); // throws for an index block or a filter
       if (!isInOrder(block)) {
         return;
       }
     } catch (CorruptionException | IndexOutOfBoundsException | NegativeArraySizeException e) {
-      return; // found by search, and no data block
+      return; // the search found a section that is not a data block
     }
     walk.take(block);
     while (walk.next()) {

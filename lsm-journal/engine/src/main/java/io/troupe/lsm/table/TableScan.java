@@ -20,13 +20,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads all of a table, section by section, beside the caches: tells of what does not verify and
- * goes on behind it. Of a part whose index block is broken the data blocks are looked for; without
- * footer or fence nothing can be read. For one thread, once.
+ * Reads and verifies a whole table, bypassing the caches. Reports corruption and continues after
+ * it. If a part's index block is corrupt, its data blocks are found by searching; without the
+ * footer or fence, nothing can be read. Single-use and not thread-safe.
  */
 public final class TableScan {
 
-  /** Receives what a table has. Entries come in order where the table is whole. */
+  /** Receives a table's contents. Entries arrive in order if the table is intact. */
   public interface Visitor {
 
     /** An entry of a block that verified; the arguments are valid during the call. */
@@ -40,13 +40,16 @@ public final class TableScan {
         int valueLength)
         throws IOException {}
 
-    /** A delete of a range, after all entries. */
+    /** A range tombstone, reported after all entries. */
     default void range(RangeTombstone range) throws IOException {}
 
-    /** Something does not verify. */
+    /** Reports corruption at a file offset. */
     void broken(long offset, String what);
 
-    /** Entries whose keys lie behind the first and not behind the second cannot be read. */
+    /**
+     * Reports unreadable entries with keys above {@code after}, up to and including {@code
+     * through}.
+     */
     default void lost(byte[] after, byte[] through) {}
   }
 
@@ -59,7 +62,7 @@ public final class TableScan {
   private long sectionsEnd;
   private long at; // where the next section has to start
 
-  // what was read
+  // statistics of the entries read
   private long entries;
   private long tombstones;
   private long lowest = Long.MAX_VALUE;
@@ -77,8 +80,8 @@ public final class TableScan {
   /**
    * Scans a table.
    *
-   * @return what it has, by what was read of it; none when not even footer and fence can be, or
-   *     nothing
+   * @return metadata computed from the readable contents; empty if the footer or fence is corrupt,
+   *     or no contents were read
    */
   public static Optional<TableMeta> scan(Disk disk, long number, Visitor visitor)
       throws IOException {
@@ -192,8 +195,8 @@ public final class TableScan {
   }
 
   /**
-   * Finds data blocks without an index: a section ends where a trailer says so whose checksum
-   * holds. Stops at a block that is broken too: where the next one starts is not known.
+   * Finds data blocks without an index, by searching for trailers with matching checksums. Stops at
+   * a corrupt block, because the next one's start is unknown.
    */
   private void search(DiskFile file, long end, byte[] before, byte[] through, List<Long> hashes)
       throws IOException {

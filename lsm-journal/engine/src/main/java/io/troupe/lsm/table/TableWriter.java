@@ -19,20 +19,20 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Writes one table, from entries in order. When {@link #finish} returns, its contents are durable;
- * its name is after a directory sync.
+ * Writes one table from sorted entries. Its contents are durable when {@link #finish} returns; its
+ * name needs a directory sync.
  */
 public final class TableWriter implements Closeable {
 
   private static final int BUFFER_BYTES = 1 << 18;
 
-  /** Synced in such pieces, so that a sync of the log never waits behind much of a table. */
+  /** Bytes between syncs, so that a log sync never waits behind much table data. */
   private static final int FORCE_BYTES = 1 << 20;
 
-  /** An index block is full with this, unless it has fewer entries than the next constant. */
+  /** Target size of an index block, once it has {@link #MIN_INDEX_ENTRIES} entries. */
   private static final int INDEX_BYTES = 4 << 10;
 
-  /** So that the fence is small against the data even where keys are long. */
+  /** Keeps the fence small relative to the data, even with long keys. */
   private static final int MIN_INDEX_ENTRIES = 16;
 
   /** A part is full with this many keys: 40 KiB of filter. */
@@ -54,7 +54,7 @@ public final class TableWriter implements Closeable {
   private final byte[] handle = new byte[20];
   private final MemorySegment handleMemory = MemorySegment.ofArray(handle);
   private long[] hashes = new long[1024];
-  private int keys; // of the part
+  private int keys; // in the current part
   private boolean blockFinished; // its entry in the index waits for the next key
   private long blockOffset;
   private int blockLength;
@@ -72,7 +72,9 @@ public final class TableWriter implements Closeable {
   private long lastSequence;
 
   /**
-   * @param blockBytes how large data blocks are before compression; one entry may be larger
+   * Creates the table file.
+   *
+   * @param blockBytes uncompressed size of a data block; a single entry may be larger
    */
   public TableWriter(Disk disk, long number, int index, int blockBytes, Compression compression)
       throws IOException {
@@ -95,10 +97,7 @@ public final class TableWriter implements Closeable {
         entry.valueLength());
   }
 
-  /**
-   * Adds a version of a {@link Kind}: the first bytes of an array are its key, a piece of memory is
-   * its value. Both are copied.
-   */
+  /** Adds an entry of the given {@link Kind}, copying its key and value. */
   public void add(
       byte[] key,
       int keyLength,
@@ -141,8 +140,8 @@ public final class TableWriter implements Closeable {
   }
 
   /**
-   * Adds the delete of a range of keys, in any order and at any time before {@link #finish}. The
-   * arrays are kept. It stands beside the entries: it takes none of them away.
+   * Adds a range tombstone, in any order, at any time before {@link #finish}. The arrays are not
+   * copied. Entries that it covers stay in the table.
    */
   public void addRange(byte[] from, byte[] toExclusive, long sequence) {
     if (Arrays.compareUnsigned(from, toExclusive) >= 0) {
@@ -152,19 +151,19 @@ public final class TableWriter implements Closeable {
     noteSequence(sequence);
   }
 
-  /** Whether the last key is the start of an array. */
+  /** Whether the last added key equals the first {@code keyLength} bytes of the array. */
   public boolean endsWith(byte[] key, int keyLength) {
     return Keys.same(last, lastLength, key, keyLength);
   }
 
-  /** How many bytes it has so far. */
+  /** Returns the table's current size. */
   public long bytes() {
     return position() + (block.isEmpty() ? 0 : block.length());
   }
 
   /**
-   * Writes the rest and makes all of it durable. There must have been an entry or a range. The keys
-   * that the result names as smallest and largest take in the ranges.
+   * Completes and syncs the table, which must have an entry or a range tombstone. The returned key
+   * bounds include the range tombstones.
    */
   public TableMeta finish() throws IOException {
     if (entries == 0 && ranges.isEmpty()) {
@@ -256,17 +255,16 @@ public final class TableWriter implements Closeable {
   }
 
   /**
-   * Puts the finished block into the index, under the shortest key that is not before its last one
-   * and before the next one.
+   * Indexes the finished block under the shortest separator that is at or after its last key and
+   * before the next key.
    */
   private void separate(byte[] next, int nextLength) throws IOException {
     int common = Arrays.mismatch(last, 0, lastLength, next, 0, nextLength);
     byte[] key;
     long sequence;
     if (common >= 0 && common < lastLength - 1 && common < nextLength - 1) {
-      // What they have in common and one byte more, counted up, is behind the last; it is before
-      // the
-      // next or a prefix of it, and the next is longer.
+      // Take the common prefix plus one incremented byte. The result sorts after the last key. It
+      // sorts before the next key, because it has a smaller byte or is a proper prefix.
       key = Arrays.copyOf(last, common + 1);
       key[common]++;
       sequence = 0;
@@ -315,7 +313,7 @@ public final class TableWriter implements Closeable {
     return flushed + buffer.position();
   }
 
-  /** Writes a body as a section; returns how long that is. */
+  /** Writes a body as a section and returns the section's length. */
   private int write(byte[] body, int length, Compression how) throws IOException {
     ByteBuffer section = codec.encode(body, length, how, number, position());
     int bytes = section.remaining();

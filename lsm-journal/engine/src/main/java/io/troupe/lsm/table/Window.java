@@ -7,11 +7,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cursor reads ahead of a table, and room for one block that is not put into the cache. For
- * one thread.
+ * A table cursor's read-ahead buffer, plus memory for one uncached block. Not thread-safe.
  *
- * <p>A scan starts without; from the second block in a row that had to come from the file, it reads
- * twice as much each time. A merge reads large pieces from the start.
+ * <p>A scan starts reading ahead at its second consecutive cache miss, and doubles the size each
+ * time. A compaction uses the maximum size from the start.
  */
 final class Window {
 
@@ -20,7 +19,7 @@ final class Window {
   private static final int FIRST_BODY_BYTES = 16 << 10;
 
   private final ReadAhead buffers;
-  private @Nullable ByteBuffer buffer; // none before it is needed
+  private @Nullable ByteBuffer buffer; // acquired on demand
   private MemorySegment body = MemorySegment.NULL;
   private long start;
   private int filled;
@@ -46,7 +45,7 @@ final class Window {
   ByteBuffer section(TableCache tables, Table table, long offset, int length, SectionCodec codec)
       throws IOException {
     long end = offset + length;
-    // Filter and index block of a part lie between data blocks: a gap is still in a row.
+    // Filters and index blocks lie between data blocks, so a small gap still counts as sequential.
     boolean follows = offset >= expected && offset - expected < MAX_BYTES;
     inARow = expected < 0 || follows ? inARow + 1 : 0;
     expected = end;
@@ -72,7 +71,7 @@ final class Window {
     return piece(ahead, offset, length);
   }
 
-  /** Gives back what was read ahead. */
+  /** Returns the buffer to the pool. */
   void close() {
     ByteBuffer ahead = buffer;
     if (ahead != null) {
@@ -81,7 +80,7 @@ final class Window {
     }
   }
 
-  /** Memory for a body; what it held before is gone. */
+  /** Returns memory for a block body, invalidating the previous one. */
   MemorySegment body(int length) {
     if (body.byteSize() < length || body.byteSize() > Math.max(MAX_BYTES, 4L * length)) {
       body = NativeMemory.segment(Math.max(FIRST_BODY_BYTES, length), 1);

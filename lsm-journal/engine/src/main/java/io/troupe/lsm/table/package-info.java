@@ -1,9 +1,9 @@
 /**
- * Immutable sorted files. {@link io.troupe.lsm.table.TableFormat} draws the layout; {@link
- * io.troupe.lsm.table.TableWriter} writes, {@link io.troupe.lsm.table.TableCache} is where reading
- * starts: a {@link io.troupe.lsm.table.Table} says where to look, a {@link
- * io.troupe.lsm.table.Block} is looked at in the memory of the {@link
- * io.troupe.lsm.table.BlockCache}. Every section is verified when it comes from the disk.
+ * Immutable sorted files (SSTables). {@link io.troupe.lsm.table.TableFormat} defines the layout and
+ * {@link io.troupe.lsm.table.TableWriter} writes it. Reads start at {@link
+ * io.troupe.lsm.table.TableCache}: a {@link io.troupe.lsm.table.Table} locates the {@link
+ * io.troupe.lsm.table.Block}, which is searched in place in the {@link
+ * io.troupe.lsm.table.BlockCache}. Every section is verified when it is read from disk.
  */
 @NullMarked
 package io.troupe.lsm.table;

@@ -5,7 +5,7 @@ import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.Keys;
 import java.io.IOException;
 
-/** Each version of a key once, where several tables have it. */
+/** Skips duplicates of a version that occurs in several tables. */
 final class Distinct extends CursorOver {
 
   private byte[] key = new byte[0];

@@ -26,19 +26,19 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Shows the entries of a store as its files have them: all versions, deletes included. */
+/** Lists the raw entries in a store's files: all versions, including tombstones. */
 public final class Dump {
 
   /**
-   * What is shown.
+   * The filter for a dump.
    *
-   * @param index name of the only index to show; empty for all
-   * @param prefix of the keys to show
-   * @param limit how many entries at most
+   * @param index name of the only index to list; empty for all
+   * @param prefix the required key prefix
+   * @param limit maximum number of entries
    */
   public record Choice(String index, byte[] prefix, boolean tables, boolean log, long limit) {}
 
-  /** Says that enough was shown. */
+  /** Aborts the dump at the limit. */
   private static final class Enough extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -61,9 +61,9 @@ public final class Dump {
   }
 
   /**
-   * Shows entries, table by table, and then those of the log.
+   * Lists the entries of each table, then those of the log.
    *
-   * @param skipped told of what does not verify and is left out
+   * @param skipped receives the corrupt parts that were skipped
    */
   public static void run(
       Path directory, Choice choice, Consumer<Entry> show, Consumer<Finding> skipped)
@@ -98,7 +98,7 @@ public final class Dump {
     }
   }
 
-  /** Read even when it is not shown: a table's index may be declared there. */
+  /** Reads a segment and its index declarations, even if log entries are not listed. */
   private void log(long segment, Consumer<Finding> skipped) throws IOException {
     String file = WalReplay.fileName(segment);
     try {

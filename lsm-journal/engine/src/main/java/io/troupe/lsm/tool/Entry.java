@@ -1,11 +1,11 @@
 package io.troupe.lsm.tool;
 
 /**
- * An entry as a file has it.
+ * A raw entry listed by {@link Dump}.
  *
- * @param file the table or the segment of the log
- * @param kind {@code put}, {@code delete}, {@code add} to a counter, {@code delete-range} (the
- *     value is the first key behind it) or {@code declare} (the key is the name of the index)
+ * @param file the table or log segment
+ * @param kind {@code put}, {@code delete}, {@code add} (counter increment), {@code delete-range}
+ *     (the value is the exclusive end key) or {@code declare} (the key is the index name)
  */
 public record Entry(
     String file, String index, byte[] key, long sequence, String kind, byte[] value) {}

@@ -3,11 +3,11 @@ package io.troupe.lsm.tool;
 import io.troupe.lsm.CorruptionException;
 
 /**
- * Something that a look at a store found.
+ * One result of verifying a store.
  *
- * @param broken whether something is wrong; otherwise it is what a crash leaves, and the next open
- *     clears away
- * @param offset in bytes from the start of the file
+ * @param broken true for corruption; false for harmless remains of a crash, which the next open
+ *     removes
+ * @param offset the byte offset in the file
  */
 public record Finding(boolean broken, String file, long offset, String what) {
 

@@ -11,19 +11,16 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Reads all segments of the log by the rules by which a store is opened. */
+/** Verifies all log segments by the same rules as recovery. */
 final class LogCheck {
 
-  /** Kept for those who follow the log, or left by a crash. */
+  /** Describes a segment retained for log tails or left by a crash. */
   private static final String UNNEEDED = "a segment that recovery does not need";
 
   private final Disk disk;
   private final Consumer<Finding> found;
   private long last;
 
-  /**
-   * @param flushed all batches up to this one are in tables
-   */
   private LogCheck(Disk disk, long flushed, Consumer<Finding> found) {
     this.disk = disk;
     this.last = flushed;
@@ -31,10 +28,11 @@ final class LogCheck {
   }
 
   /**
-   * Reads the segments.
+   * Verifies the segments.
    *
-   * @param from the first one that is needed
-   * @return the number of the last batch
+   * @param from the first segment that recovery needs
+   * @param flushed the sequence number up to which all batches are in tables
+   * @return the sequence number of the last batch
    */
   static long run(Disk disk, long from, long flushed, Consumer<Finding> found) throws IOException {
     var check = new LogCheck(disk, flushed, found);
@@ -80,7 +78,7 @@ final class LogCheck {
       return before;
     }
     long end = before;
-    long read = -1; // within this segment, in front of what does not verify
+    long read = -1; // last sequence number in this segment before any corruption
     boolean lost = false;
     for (WalScan.Frame frame : scan.frames()) {
       if (frame.behindGap()) {

@@ -6,21 +6,21 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Which frames of a damaged log are used, and which batches are lost. Pure.
+ * Decides which frames of a damaged log to replay, and which batches are lost. Pure.
  *
  * <ul>
- *   <li>Frames are used in the order of their sequence numbers, each number once.
- *   <li>Batches are lost, and frames behind them used, only when they are known to have been
- *       durable: a later frame of the segment says so, the segment, or a later one, starts behind
- *       them, or the store was closed with them. Otherwise the log was torn there by a crash, and
- *       what is behind it in the segment was never acknowledged: it is not used.
- *   <li>Where the next segment starts with a number, frames of earlier segments with that or a
- *       higher one are what a crash had torn off: the number was given again.
- *   <li>All frames of a segment are of one epoch.
+ *   <li>Frames are replayed in sequence order, each number once.
+ *   <li>A gap counts as a loss, and later frames are replayed, only if the missing batches were
+ *       provably durable: a later frame of the segment says so, this or a later segment starts
+ *       after them, or the store was closed after them. Otherwise the gap is a torn tail, and the
+ *       unacknowledged rest of the segment is ignored.
+ *   <li>Frames at or above the next segment's first sequence number belong to a discarded torn tail
+ *       whose numbers were reassigned.
+ *   <li>All frames of a segment have the same epoch.
  * </ul>
  *
- * @param used in order
- * @param end the last batch, lost ones included
+ * @param used the frames to replay, in order
+ * @param end the last sequence number, including lost batches
  */
 record LogPlan(List<Use> used, List<Gap> gaps, long end) {
 
@@ -31,24 +31,27 @@ record LogPlan(List<Use> used, List<Gap> gaps, long end) {
    */
   record Segment(long number, int brokenAt, List<WalScan.Frame> frames) {}
 
-  /** A frame to be used. */
+  /** A frame to replay. */
   record Use(long segment, WalScan.Frame frame) {}
 
-  /** Batches that were durable and are in no frame that verifies; they were read up to a place. */
+  /**
+   * A range of durable batches missing from the valid frames, and the position where reading
+   * stopped.
+   */
   record Gap(long segment, long offset, long from, long through) {}
 
   /**
-   * Plans.
+   * Computes the plan.
    *
-   * @param segments ascending, those whose header verified
-   * @param covered all batches up to this one are in tables, or would be
-   * @param known all batches up to this one were durable
+   * @param segments the segments with a valid header, ascending
+   * @param covered all batches up to this one count as flushed
+   * @param known all batches up to this one are known to have been durable
    */
   static LogPlan of(List<Segment> segments, long covered, long known) {
     List<Use> used = new ArrayList<>();
     List<Gap> gaps = new ArrayList<>();
     long end = -1;
-    long brokenSegment = 0; // where what is missing had been
+    long brokenSegment = 0; // the segment that held the missing batches
     long brokenAt = 0;
     for (int i = 0; i < segments.size(); i++) {
       Segment segment = segments.get(i);

@@ -22,14 +22,14 @@ final class LogSalvage {
   private LogSalvage() {}
 
   /**
-   * What there is.
+   * The result of scanning the log.
    *
-   * @param unreadable segments of which it is not known which frames are theirs
-   * @param names of indices that the log declares, by id
+   * @param unreadable segments with a corrupt header, whose frames cannot be identified
+   * @param names the index names that the log declares, by id
    */
   record Found(LogPlan plan, List<Long> unreadable, Map<Integer, String> names) {}
 
-  /** Finds out which frames of the segments from a number on are to be used. */
+  /** Scans the segments starting at {@code from} and plans their replay. */
   static Found look(Disk disk, long from, long covered) throws IOException {
     List<LogPlan.Segment> segments = new ArrayList<>();
     List<Long> unreadable = new ArrayList<>();
@@ -60,12 +60,12 @@ final class LogSalvage {
     return new Found(plan, List.copyOf(unreadable), names);
   }
 
-  /** How far the log went at least. */
+  /** Returns a lower bound on the log's last sequence number. */
   private static long end(Disk disk) throws IOException {
     try {
       return LogEnd.read(disk);
     } catch (CorruptionException e) {
-      return 0; // which is told by the verification
+      return 0; // verification reports this corruption
     }
   }
 

@@ -20,7 +20,7 @@ import io.troupe.lsm.wal.WalFormat;
 import java.io.IOException;
 import java.util.List;
 
-/** Writes what a log has as tables on level 0, as flushes of its memtables would have. */
+/** Converts salvaged log frames to level-0 tables, as memtable flushes would have. */
 final class LogTables {
 
   private static final long MEMTABLE_BYTES = 16L << 20;
@@ -40,7 +40,9 @@ final class LogTables {
     this.memtable = new Memtable(0, slabs);
   }
 
-  /** Returns the version with the tables; they are synced, their names are not. */
+  /**
+   * Returns the version with the new tables added. The tables are synced, but the directory is not.
+   */
   static Version write(Disk disk, RepairPlan.Log log, RepairTables tables, Version version)
       throws IOException {
     var writing = new LogTables(log, tables, version);
@@ -83,7 +85,7 @@ final class LogTables {
   }
 
   private void flush(int index, EntryCursor entries, RangeTombstones ranges) throws IOException {
-    // Nothing is dropped that could hide something: it is not asked what the tables really have.
+    // Filters are not consulted, so every tombstone that might hide data is kept.
     RangeTombstones kept = VersionFilter.ranges(ranges, NO_SNAPSHOTS, deeper(index));
     TableWriter writer = null;
     try (var filtered = new VersionFilter(entries, NO_SNAPSHOTS, ranges, deeper(index))) {

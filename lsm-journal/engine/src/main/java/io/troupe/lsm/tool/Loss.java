@@ -10,17 +10,17 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Something of a store that cannot be read any more, as exactly as it is known.
+ * Describes data that a repair could not recover, as precisely as it is known.
  *
- * @param file which held it
- * @param offset in bytes from the start of the file
- * @param index id of the index that it belongs to; -1 for any
- * @param indexName its name; empty when it is not known
- * @param from the lowest key that may be meant; none for the start of all keys
- * @param through the highest one; none for the end of all keys
- * @param firstSequence the lowest sequence number that may be meant; 0 for any
- * @param lastSequence the highest one; 0 for any
- * @param what it was, and what that means
+ * @param file the file that held the data
+ * @param offset the byte offset in the file
+ * @param index id of the affected index; -1 for any
+ * @param indexName its name; empty if unknown
+ * @param from the lowest possibly affected key; empty if unbounded
+ * @param through the highest possibly affected key; empty if unbounded
+ * @param firstSequence the lowest possibly affected sequence number; 0 for any
+ * @param lastSequence the highest possibly affected sequence number; 0 for any
+ * @param what a description of the loss and its consequences
  */
 public record Loss(
     String file,
@@ -55,7 +55,7 @@ public record Loss(
     return new Loss(file, offset, index, indexName, from, through, first, last, what);
   }
 
-  /** As told by a repair, with the name that its index has now. */
+  /** Returns a copy with the name that the index has in the repaired version. */
   Loss named(Version version) {
     return index < 0 ? this : in(index, version);
   }

@@ -23,9 +23,9 @@ import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
 /**
- * What repairs of a store gave up, for as long as somebody has not drawn the consequences. It stays
- * with the store, and goes with each copy of it: an index of which a part is gone looks as one that
- * never had it. A store that never lost anything has no such file. Thread-safe.
+ * The persistent list of unresolved data losses from repairs. Every copy of the store inherits it,
+ * because lost data is otherwise indistinguishable from data that was never written. The file
+ * exists only after a loss. Thread-safe.
  *
  * <pre>
  * LOSSES: | magic TRLO | version | length u32 | crc32c of the body | body |
@@ -34,18 +34,18 @@ import java.util.zip.CRC32C;
  *         | count u32 | prefix for which it is resolved … |
  * </pre>
  *
- * <p>Names and keys have their length in front, -1 when there is none.
+ * <p>Strings and keys are length-prefixed; -1 means absent.
  */
 public final class Losses {
 
-  /** The file. */
+  /** The file name. */
   public static final String FILE = "LOSSES";
 
   private static final int MAGIC = 0x54524c4f; // TRLO
   private static final int VERSION = 1;
   private static final int HEADER_BYTES = 16;
 
-  /** A loss, and for which indices it is resolved. */
+  /** A loss and the index name prefixes for which it is resolved. */
   private record Entry(Loss loss, Set<String> resolved) {}
 
   private final Disk disk;
@@ -56,7 +56,7 @@ public final class Losses {
     this.entries = List.copyOf(entries);
   }
 
-  /** A list to begin anew; it takes the place of the one that is there with the first loss. */
+  /** Returns an empty list, which replaces any existing file when the first loss is added. */
   static Losses none(Disk disk) {
     return new Losses(disk, List.of());
   }
@@ -69,14 +69,14 @@ public final class Losses {
     return new Losses(disk, decode(WholeFile.read(disk, FILE)));
   }
 
-  /** For a list that does not verify: nobody knows any more what had been lost. */
+  /** Returns the loss that stands in for a corrupt list, whose entries are unknown. */
   static Loss unreadable() {
     return Loss.of(FILE, 0, "the list of earlier losses, which may have named anything");
   }
 
   /**
-   * What is gone of the indices whose names start with a prefix, and is not resolved for it. A loss
-   * without an index may concern any of them.
+   * Returns the unresolved losses of the indices with a name prefix. A loss without an index may
+   * affect any of them.
    */
   public synchronized List<Loss> of(String prefix) {
     return entries.stream()
@@ -85,14 +85,14 @@ public final class Losses {
         .toList();
   }
 
-  /** Leaves losses out of what {@link #of} tells for that prefix, durably. */
+  /** Durably excludes losses from the results of {@link #of} for a prefix. */
   public synchronized void resolve(String prefix, Collection<Loss> losses) throws IOException {
     Set<Loss> resolved = new HashSet<>(losses);
     List<Entry> left = new ArrayList<>();
     for (Entry entry : entries) {
       if (!resolved.contains(entry.loss()) || !concerns(entry.loss(), prefix)) {
         left.add(entry);
-      } else if (entry.loss().index() < 0) { // others may have indices that it concerns
+      } else if (entry.loss().index() < 0) { // it may still affect other prefixes
         Set<String> prefixes = new TreeSet<>(entry.resolved());
         prefixes.add(prefix);
         left.add(new Entry(entry.loss(), prefixes));
@@ -104,12 +104,12 @@ public final class Losses {
     }
   }
 
-  /** Adds losses, durably. Those that it knows already, of a repair that was interrupted, stay. */
+  /** Durably adds losses. Those already recorded by an interrupted repair are not duplicated. */
   synchronized void add(Collection<Loss> losses) throws IOException {
     List<Entry> all = new ArrayList<>(entries);
     for (Loss loss : new LinkedHashSet<>(losses)) {
       all.removeIf(entry -> entry.loss().equals(loss));
-      all.add(new Entry(loss, Set.of())); // resolved or not: it was lost once more
+      all.add(new Entry(loss, Set.of())); // a repeated loss becomes unresolved again
     }
     if (!all.equals(entries)) {
       WholeFile.replace(disk, FILE, encode(all));

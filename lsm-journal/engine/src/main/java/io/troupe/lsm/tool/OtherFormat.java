@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Tells a store of another format version from a broken one: a repair must not touch it. A version
- * number that some files have and others of their kind have not is damage. Pure.
+ * Distinguishes a store of another format version, which repair must not touch, from a corrupt one.
+ * An unknown version in only some files of a kind counts as corruption. Pure.
  */
 final class OtherFormat {
 
@@ -17,10 +17,10 @@ final class OtherFormat {
   private OtherFormat() {}
 
   /**
-   * Looks at what a verification found.
+   * Checks the findings of a verification.
    *
-   * @param files of the store
-   * @throws IOException when all files of a kind are of another version
+   * @param files the store's file names
+   * @throws IOException if all files of a kind have another version
    */
   static void reject(List<String> files, List<Finding> findings) throws IOException {
     List<Predicate<String>> kinds =

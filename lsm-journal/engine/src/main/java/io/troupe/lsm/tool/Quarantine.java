@@ -8,9 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 
 /**
- * Keeps the files that a repair takes out of a store. They get there before anything goes without
- * them, and are not touched after that: a segment of the log is copied, since the store writes over
- * the segments it has; tables never change, and are linked.
+ * Preserves the files that a repair removes, before the store stops using them. Log segments are
+ * copied, because the store recycles them; tables are immutable and are hard-linked.
  */
 final class Quarantine {
 
@@ -24,7 +23,7 @@ final class Quarantine {
     this.kept = kept;
   }
 
-  /** Makes files of the store, which may go after that, appear here, durably. */
+  /** Durably links or copies files into the quarantine. The originals may then be deleted. */
   void keep(Collection<String> names) throws IOException {
     for (String name : names) {
       boolean unchanging = TableFormat.number(name).isPresent();

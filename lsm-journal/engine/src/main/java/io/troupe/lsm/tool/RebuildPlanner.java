@@ -24,13 +24,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Plans the repair of a store that has no manifest any more: from its tables, of which each says
- * what index it belongs to and which sequence numbers it has, from the log, and from what edits of
- * manifests still verify. Tables whose keys do not overlap stay as they are; the others are merged.
+ * Plans the repair of a store without a usable manifest. It uses each table's index id and sequence
+ * numbers, the log, and any intact manifest edits. Overlapping tables are merged; the others are
+ * kept unchanged.
  */
 final class RebuildPlanner {
 
-  /** Nothing but a manifest says which tables there were, and which of those there are live. */
+  /** Only a manifest records which tables existed and which are live. */
   static final String UNNAMED =
       "no manifest: tables that are missing cannot be named, and what a merge had deleted a moment"
           + " before may be seen again";
@@ -41,7 +41,7 @@ final class RebuildPlanner {
   private final ManifestRemains remains;
   private final Map<Integer, String> names;
   private final Map<Integer, List<TableMeta>> found = new HashMap<>(); // by index
-  private final Set<Long> broken = new HashSet<>(); // of these
+  private final Set<Long> broken = new HashSet<>(); // the corrupt ones among them
   private final List<Loss> losses = new ArrayList<>();
   private final List<String> steps = new ArrayList<>();
   private final Set<String> replaced = new TreeSet<>();
@@ -53,12 +53,11 @@ final class RebuildPlanner {
   }
 
   /**
-   * Plans.
+   * Computes the plan.
    *
-   * @param bad files that do not verify
-   * @param unfinished tables and manifests from this number on were written by a repair that was
-   *     not finished
-   * @param names that are given to indices, by id
+   * @param bad the corrupt files
+   * @param unfinished the first file number written by an interrupted repair
+   * @param names index names supplied by the operator, by id
    */
   static RepairPlan plan(Disk disk, Set<String> bad, long unfinished, Map<Integer, String> names)
       throws IOException {
@@ -186,7 +185,10 @@ final class RebuildPlanner {
             meta.openEnd()));
   }
 
-  /** The name that was given counts, then that of the log, then that of a manifest. */
+  /**
+   * Names the indices. The operator's names take precedence over the log's, and those over a
+   * manifest's.
+   */
   private List<Index> indices(Map<Integer, String> inLog) {
     Map<Integer, String> all = new HashMap<>(remains.indices());
     all.putAll(inLog);
@@ -211,7 +213,7 @@ final class RebuildPlanner {
         .toList();
   }
 
-  /** Tables whose keys overlap, also by way of others, are merged. */
+  /** Plans a merge for each group of directly or transitively overlapping tables. */
   private void arrange(
       int index,
       List<TableMeta> tables,

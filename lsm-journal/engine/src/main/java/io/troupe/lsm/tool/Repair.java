@@ -22,12 +22,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Makes a store that is broken open again, with everything that can be proven good: nothing that
- * does not verify, nothing twice, newest versions on top. Tells what is lost, and leaves a list of
- * it in the store: {@link io.troupe.lsm.Store#losses}. Files that are replaced are kept in a
- * directory {@code quarantine-<n>} of the store.
+ * Repairs a corrupt store so that it opens again. It keeps all verifiable data, without duplicates
+ * and with the newest versions on top. Losses are reported, and recorded for {@link
+ * io.troupe.lsm.Store#losses}. Replaced files are kept in the subdirectory {@code quarantine-<n>}.
  *
- * <p>A crash leaves the store as it was or repaired; then the repair is to be run again.
+ * <p>A crash leaves the store either unchanged or repaired; run the repair again afterwards.
  */
 public final class Repair {
 
@@ -40,10 +39,10 @@ public final class Repair {
   /**
    * Repairs the store in a directory.
    *
-   * @param dryRun only tells what would be done
-   * @param names for indices, by id, whose own are lost
-   * @throws IOException when a process has the store open, when it cannot be repaired (which names
-   *     the reason; nothing was lost by trying), or when the disk fails
+   * @param dryRun only reports the plan
+   * @param names replacements for lost index names, by id
+   * @throws IOException if the store is open, if it cannot be repaired (the message says why, and
+   *     the attempt loses nothing), or on an I/O error
    */
   public static RepairReport run(Path directory, boolean dryRun, Map<Integer, String> names)
       throws IOException {
@@ -66,7 +65,7 @@ public final class Repair {
     }
   }
 
-  /** As {@link #run(Path, boolean, Map)}, on a disk that is locked. */
+  /** Like {@link #run(Path, boolean, Map)}, on an already locked disk. */
   static RepairReport run(Disk disk, boolean dryRun, Map<Integer, String> names, Shelf shelf)
       throws IOException {
     if (disk.list().contains(MARKER)) {
@@ -78,7 +77,7 @@ public final class Repair {
     List<Loss> losses = new ArrayList<>();
     List<String> steps = new ArrayList<>();
     List<String> notes = new ArrayList<>();
-    // What a manifest says can be compared with the log only when it has become the current one.
+    // Several rounds, because a manifest can be checked against the log only once it is current.
     for (int round = 0; round < MAX_ROUNDS; round++) {
       List<Finding> findings = new ArrayList<>();
       if (Verify.run(disk, findings::add) == 0) {
@@ -118,7 +117,7 @@ public final class Repair {
     if (version.isPresent()) {
       return RebuildPlanner.plan(disk, broken, RepairWork.unfinished(disk), names);
     }
-    // Of the current manifest at least one edit is missing, so none before it counts.
+    // The current manifest lacks at least one edit, so it and all older ones are unusable.
     long above = 0;
     Optional<String> current = Manifest.currentFile(disk);
     for (long number : Manifest.numbers(disk)) {
@@ -126,7 +125,7 @@ public final class Repair {
         above = number;
       }
     }
-    // Of a repair that was not finished there is one, too: it knows nothing of what was lost.
+    // Also ignore the manifest of an interrupted repair, which has no record of the losses.
     long below = RepairWork.unfinished(disk);
     Optional<Version> unnamed = RepairPlanner.unnamed(disk, above, below);
     if (unnamed.isPresent()) {
@@ -140,9 +139,8 @@ public final class Repair {
   }
 
   /**
-   * Whether edits at the end of a manifest are gone, though it reads as if a crash had torn the
-   * last one: then tables, or segments of the log, had been replaced by tables that it does not
-   * name.
+   * Whether the manifest lost its last edits although it looks like a torn tail. The sign is that
+   * tables or log segments have been replaced by tables that it does not reference.
    */
   private static boolean isIncomplete(Disk disk, Version version) throws IOException {
     long unfinished = RepairWork.unfinished(disk);
@@ -164,7 +162,7 @@ public final class Repair {
     try {
       return Manifest.load(disk);
     } catch (CorruptionException | IllegalStateException e) {
-      return Optional.empty(); // what is told of it has been told by the verification
+      return Optional.empty(); // verification has already reported this
     }
   }
 }

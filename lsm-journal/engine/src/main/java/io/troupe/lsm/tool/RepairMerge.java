@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Puts tables of an index together, of which nothing says in which order they lie above each other:
- * by the sequence numbers of their versions, into sorted tables that do not overlap.
+ * Merges tables of an index whose levels are unknown into sorted, disjoint tables, ordering
+ * versions by sequence number.
  */
 final class RepairMerge implements AutoCloseable {
 
@@ -35,9 +35,9 @@ final class RepairMerge implements AutoCloseable {
   }
 
   /**
-   * Which of some tables are not needed.
+   * Finds the redundant tables among those given.
    *
-   * @param rewritten the numbers that tables have now, by those that they had
+   * @param rewritten maps the original numbers of rewritten tables to their new ones
    */
   Superseded.Found superseded(List<Long> before, Map<Long, Long> rewritten) throws IOException {
     return Superseded.find(
@@ -61,7 +61,7 @@ final class RepairMerge implements AutoCloseable {
         });
   }
 
-  /** The numbers that tables have now. */
+  /** Translates original table numbers to current ones. */
   static List<Long> now(List<Long> before, Map<Long, Long> rewritten) {
     return before.stream().map(number -> rewritten.getOrDefault(number, number)).toList();
   }
@@ -124,7 +124,7 @@ final class RepairMerge implements AutoCloseable {
     return MergeCursor.opened(sources, false);
   }
 
-  /** The entries of a table. */
+  /** A cursor that remembers which table it reads. */
   private static final class From extends CursorOver {
     private final long table;
 

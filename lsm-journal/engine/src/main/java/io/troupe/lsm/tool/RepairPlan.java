@@ -9,19 +9,18 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What makes a store whole again. Pure.
+ * The actions that repair a store. Pure.
  *
- * @param base the tables that stay, each on its level, and the names of the indices
- * @param rewrites tables to be written anew, of what can be read of them
- * @param merges tables to be put together
- * @param log the part of the log that goes into tables, which then replace the log; none when the
- *     log stays as it is
- * @param replaced files that go
- * @param firstFile from here on no file has had the number
- * @param nextSegment the first segment of the log that the next open makes, when the log goes
- * @param losses what cannot be read
- * @param steps in words
- * @param notes what nobody can know any more
+ * @param base the tables to keep, on their levels, and the index names
+ * @param rewrites corrupt tables to rewrite from their readable parts
+ * @param merges groups of tables to merge
+ * @param log the frames to convert to tables that replace the log; empty if the log is kept
+ * @param replaced the files to remove
+ * @param firstFile the first unused file number
+ * @param nextSegment the first segment that the next open creates if the log is replaced
+ * @param losses the unrecoverable data
+ * @param steps a description of each step
+ * @param notes warnings about undetectable losses
  */
 record RepairPlan(
     Version base,
@@ -35,7 +34,6 @@ record RepairPlan(
     List<String> steps,
     List<String> notes) {
 
-  /** The same with one more loss. */
   RepairPlan with(Loss loss) {
     List<Loss> all = new ArrayList<>(losses);
     all.add(loss);
@@ -43,7 +41,6 @@ record RepairPlan(
         base, rewrites, merges, log, replaced, firstFile, nextSegment, all, steps, notes);
   }
 
-  /** The same without one more file. */
   RepairPlan replacing(String file) {
     Set<String> all = new TreeSet<>(replaced);
     all.add(file);
@@ -51,17 +48,17 @@ record RepairPlan(
         base, rewrites, merges, log, all, firstFile, nextSegment, losses, steps, notes);
   }
 
-  /** A table is written anew and comes to a level; -1 when it is only to be merged. */
+  /** Rewrites a table into a level; -1 if the result is only a merge input. */
   record Rewrite(long number, int index, int level) {}
 
-  /** Tables of an index become sorted ones on the last level. */
+  /** Merges tables of an index into the last level. */
   record Merge(int index, List<Long> tables) {}
 
   /**
-   * Frames go into tables.
+   * Converts log frames to tables.
    *
-   * @param inTables for an index: up to which batch its operations are in tables already
-   * @param inAllTables the same for an index that is not named there
+   * @param inTables per index, the sequence number up to which its operations are already in tables
+   * @param inAllTables that sequence number for all other indices
    */
   record Log(LogPlan frames, Map<Integer, Long> inTables, long inAllTables) {
     boolean isNew(int index, long sequence) {

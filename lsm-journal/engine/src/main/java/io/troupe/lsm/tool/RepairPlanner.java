@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Finds out what is left of a store whose manifest can be read, and plans its repair. */
+/** Assesses the damage to a store whose manifest is readable, and plans its repair. */
 final class RepairPlanner {
 
   private final Disk disk;
@@ -38,9 +38,9 @@ final class RepairPlanner {
   }
 
   /**
-   * Plans.
+   * Computes the plan.
    *
-   * @param broken files that do not verify
+   * @param broken the corrupt files
    */
   static RepairPlan plan(Disk disk, Version version, Set<String> broken) throws IOException {
     return new RepairPlanner(disk, version).plan(broken);
@@ -130,7 +130,7 @@ final class RepairPlanner {
     }
   }
 
-  /** Losses within a table of which it is known what it had. */
+  /** Narrows a table's losses to the index, keys and sequence numbers in its manifest entry. */
   static List<Loss> located(List<Loss> losses, TableMeta table, Version version) {
     return losses.stream()
         .filter(loss -> table.ranges() > 0 || !loss.what().equals(TableRemains.RANGES))
@@ -164,7 +164,7 @@ final class RepairPlanner {
     return new RepairPlan.Log(found.plan(), Map.of(), version.flushedSequence());
   }
 
-  /** What a log has lost. */
+  /** Returns the losses in a damaged log. */
   static List<Loss> losses(LogSalvage.Found found) {
     List<Loss> losses = new ArrayList<>();
     for (LogPlan.Gap gap : found.plan().gaps()) {
@@ -187,7 +187,7 @@ final class RepairPlanner {
     return losses;
   }
 
-  /** Indices that were not known, by the names that the log gives them. */
+  /** Returns the indices that the log declares and the version lacks. */
   static List<Index> declared(Version version, Map<Integer, String> names) {
     return names.entrySet().stream()
         .filter(name -> version.indices().stream().noneMatch(known -> known.id() == name.getKey()))
@@ -196,11 +196,11 @@ final class RepairPlanner {
   }
 
   /**
-   * The version of a manifest that is whole, though nothing names it as the current one.
+   * Loads the newest intact manifest that CURRENT does not reference.
    *
-   * @param above only those with a higher number
-   * @param below only those with a lower number
-   * @return none when there is none whose tables are all there
+   * @param above exclusive lower bound on the manifest number
+   * @param below exclusive upper bound on the manifest number
+   * @return empty if no such manifest has all its tables
    */
   static Optional<Version> unnamed(Disk disk, long above, long below) throws IOException {
     Set<String> there = Set.copyOf(disk.list());
@@ -222,7 +222,7 @@ final class RepairPlanner {
     try {
       return Optional.of(Manifest.load(disk, number));
     } catch (CorruptionException | IllegalStateException e) {
-      return Optional.empty(); // the one before it may be whole
+      return Optional.empty(); // an older manifest may be intact
     }
   }
 }

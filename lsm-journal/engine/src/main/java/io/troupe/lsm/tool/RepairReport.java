@@ -3,22 +3,22 @@ package io.troupe.lsm.tool;
 import java.util.List;
 
 /**
- * How a repair ended.
+ * The result of a repair.
  *
- * @param losses what cannot be read any more
- * @param steps what was done, or would be
- * @param notes where more may be lost that nothing names
+ * @param losses the unrecoverable data
+ * @param steps the steps performed, or planned in a dry run
+ * @param notes warnings about further losses that cannot be identified
  */
 public record RepairReport(
     Outcome outcome, List<Loss> losses, List<String> steps, List<String> notes) {
 
-  /** In short. */
+  /** The overall status. */
   public enum Outcome {
-    /** There was nothing to do. */
+    /** The store was intact. */
     WHOLE,
-    /** It would be repaired: nothing was changed. */
+    /** A dry run found damage; nothing was changed. */
     PLANNED,
-    /** The store opens, and verifies. */
+    /** The store was repaired, and now opens and verifies. */
     REPAIRED
   }
 }

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Begins tables with numbers that no file has had. */
+/** Creates a repair's new tables under unused file numbers. */
 final class RepairTables {
 
   static final StoreOptions OPTIONS = StoreOptions.defaults();
@@ -32,7 +32,7 @@ final class RepairTables {
     return next++;
   }
 
-  /** Deletes what was written so far: nothing names it. */
+  /** Deletes the tables created so far, which no manifest references yet. */
   void abandon() throws IOException {
     for (long number : begun) {
       disk.delete(TableFormat.fileName(number));

@@ -19,14 +19,14 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Carries a plan out. Order on disk: new tables, synced; what they replace, and every manifest, in
- * quarantine, synced; the list of losses; then a new manifest becomes the current one; the marker
- * goes, and only then what was replaced. So a crash leaves the store as it was, and tables of
- * nobody, or the repaired one.
+ * Executes a repair plan in a crash-safe order: write and sync the new tables; quarantine the
+ * replaced files and all manifests; record the losses; switch to a new manifest; remove the marker;
+ * delete the replaced files. A crash leaves either the original store plus orphan tables, or the
+ * repaired store.
  */
 final class RepairWork {
 
-  /** An unused name of a file that every open deletes. */
+  /** The marker has a temporary file name, so opening the store deletes it. */
   private static final String MARKER_PREFIX = "repair-";
 
   private static final String MARKER_SUFFIX = ".tmp";
@@ -36,7 +36,7 @@ final class RepairWork {
   private final RepairPlan plan;
   private final RepairTables tables;
   private final List<Loss> losses;
-  private final Map<Long, Long> rewritten = new HashMap<>(); // number now by number before
+  private final Map<Long, Long> rewritten = new HashMap<>(); // original number to new number
 
   private RepairWork(Disk disk, RepairPlan plan) {
     this.disk = disk;
@@ -45,15 +45,14 @@ final class RepairWork {
     this.losses = new ArrayList<>(plan.losses());
   }
 
-  /** Repairs; returns all losses, those found meanwhile included. */
+  /** Executes a plan. Returns all losses, including those discovered during execution. */
   static List<Loss> run(Disk disk, RepairPlan plan, Shelf shelf) throws IOException {
     return new RepairWork(disk, plan).run(shelf);
   }
 
   /**
-   * From which number on tables and manifests are of a repair that did not come to its end.
-   *
-   * @return more than any number when there was none
+   * Returns the first table or manifest number of an interrupted repair, or {@code Long.MAX_VALUE}
+   * if there is none.
    */
   static long unfinished(Disk disk) throws IOException {
     long first = Long.MAX_VALUE;
@@ -67,14 +66,15 @@ final class RepairWork {
       }
     }
     Optional<Long> current = Manifest.currentNumber(disk);
-    boolean finished = current.isPresent() && current.get() >= first; // but for its marker
+    boolean finished = current.isPresent() && current.get() >= first; // only its marker remains
     return finished ? Long.MAX_VALUE : first;
   }
 
   private List<Loss> run(Shelf shelf) throws IOException {
     Disk kept = shelf.next();
     String marker = MARKER_PREFIX + String.format("%016x", plan.firstFile()) + MARKER_SUFFIX;
-    if (!disk.list().contains(marker)) { // as when the power failed before there was a table
+    if (!disk.list().contains(marker)) {
+      // it exists if an earlier repair crashed before its first table
       try (DiskFile file = disk.create(marker)) {
         file.force();
       }
@@ -85,7 +85,7 @@ final class RepairWork {
       version = version();
     } catch (NoSpaceException e) {
       tables.abandon();
-      disk.sync(); // without the marker a part of a table would be taken for a broken one
+      disk.sync(); // without the marker, a partial table would look corrupt
       disk.delete(marker);
       throw e;
     }
@@ -108,7 +108,7 @@ final class RepairWork {
         disk.delete(name);
       }
     }
-    disk.sync(); // first: what the marker says is not of the store must not be all that is left
+    disk.sync(); // remove the marker first: it disowns the new tables, soon the only copy
     for (String name : plan.replaced()) {
       disk.delete(name);
     }
@@ -117,8 +117,8 @@ final class RepairWork {
   }
 
   /**
-   * Before the store can be opened without what is lost. When the power fails in between, the next
-   * repair finds the same, and the list has it once.
+   * Records the losses before the repaired store can be opened. After a crash in between, the next
+   * repair finds the same losses and does not duplicate them.
    */
   private void remember(Version version) throws IOException {
     List<Loss> all = new ArrayList<>();

@@ -3,9 +3,9 @@ package io.troupe.lsm.tool;
 import io.troupe.lsm.disk.Disk;
 import java.io.IOException;
 
-/** Gives out directories for what a repair takes out of a store. */
+/** Creates directories for the files that a repair removes from a store. */
 interface Shelf {
 
-  /** An empty directory, on the same file system where that is possible, its name durable. */
+  /** Durably creates an empty directory, on the store's file system if possible. */
   Disk next() throws IOException;
 }

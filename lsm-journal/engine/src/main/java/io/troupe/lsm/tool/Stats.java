@@ -14,12 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a store has, by its manifest and its log.
+ * Offline statistics of a store, from its manifest and log.
  *
- * @param levels those that have tables
- * @param segments of the log that are needed
+ * @param levels the non-empty levels
+ * @param segments the number of log segments that recovery needs
  * @param flushedSequence all batches up to this one are in tables
- * @param lastSequence number of the last batch
+ * @param lastSequence sequence number of the last batch
  */
 public record Stats(List<Level> levels, long segments, long flushedSequence, long lastSequence) {
 
@@ -31,7 +31,7 @@ public record Stats(List<Level> levels, long segments, long flushedSequence, lon
   public record Level(
       String index, int level, int tables, long bytes, long entries, long deletes, long ranges) {}
 
-  /** Counts what the store in a directory has. */
+  /** Collects the statistics of the store in a directory. */
   public static Stats of(Path directory) throws IOException {
     Disk disk = FileDisk.readOnly(directory);
     Closeable lock = disk.lock();

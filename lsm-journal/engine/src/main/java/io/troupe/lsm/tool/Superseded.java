@@ -9,37 +9,35 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Finds, among tables of which nothing says which are live, those that a merge had replaced, or
- * those that an unfinished merge had begun. No version of a key is in two live tables: two that
- * share one were the input of a merge, with the lower number, and its output. One of the two sides
- * is enough when for each key it has the newest version, or knows why not: a merge drops what is
- * deleted when nothing deeper has the key.
+ * Identifies, without a manifest, the leftover inputs of a finished compaction or the outputs of an
+ * unfinished one. Live tables never share a version, so two tables that do are a compaction's input
+ * (the lower number) and its output. One side suffices if it has every key's newest version, except
+ * for deleted keys that the compaction could drop because no lower level had them.
  */
 final class Superseded {
 
-  /** The versions of some tables in order, each with the table that it is from. */
+  /** Provides the merged entries of the tables, each with its origin. */
   interface Source {
     EntryCursor open() throws IOException;
 
-    /** The table of the current entry, by the number that it had before the repair. */
+    /** Returns the current entry's table number from before the repair. */
     long table(EntryCursor cursor);
 
-    /** The deletes of ranges of all tables but some. */
+    /** Returns the range tombstones of all tables except those given. */
     RangeTombstones ranges(Set<Long> without) throws IOException;
   }
 
   /**
-   * What was found.
+   * The result of the analysis.
    *
-   * @param unneeded tables without which nothing is missing
-   * @param ambiguous whether tables share versions, and it is not known whether the merge ended. If
-   *     it did, an input that is gone may have deleted what the others still have.
+   * @param unneeded tables that can be dropped without loss
+   * @param ambiguous whether tables share versions but it is unknown if the compaction finished. If
+   *     it did, an input that is already gone may have held tombstones for the others' data
    */
   record Found(Set<Long> unneeded, boolean ambiguous) {}
 
   private Superseded() {}
 
-  /** Looks. */
   static Found find(Source source) throws IOException {
     Set<Long> inputs = new HashSet<>();
     Set<Long> outputs = new HashSet<>();
@@ -75,9 +73,9 @@ final class Superseded {
     try (EntryCursor cursor = source.open()) {
       byte[] key = new byte[0];
       long newest = 0;
-      boolean deleted = false; // the newest version is a delete, or deleted by range
-      boolean found = true; // where it has to be
-      boolean older = false; // the others have a version
+      boolean deleted = false; // the newest version is a tombstone or range-deleted
+      boolean found = true; // the remaining tables have the newest version
+      boolean older = false; // the remaining tables have some version
       while (cursor.next()) {
         if (!Keys.same(key, key.length, cursor.keyBuffer(), cursor.keyLength())) {
           if (!found && (older || !deleted)) {
@@ -95,7 +93,7 @@ final class Superseded {
           if (!older
               && ranges.newest(key, key.length, Long.MAX_VALUE) > cursor.sequence()
               && kept.newest(key, key.length, Long.MAX_VALUE) < cursor.sequence()) {
-            return false; // only what is left out deletes it
+            return false; // only an excluded table deletes this version
           }
           older = true;
           found |= cursor.sequence() == newest;

@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Reads a table and compares it with what the manifest says of it. */
+/** Verifies a table and compares it with its manifest entry. */
 final class TableCheck implements TableScan.Visitor {
 
   private final String name;
@@ -27,7 +27,7 @@ final class TableCheck implements TableScan.Visitor {
     run(disk, said.number(), Optional.of(said), found);
   }
 
-  /** As far as it can be checked without a manifest. */
+  /** Verifies a table without a manifest entry. */
   static void run(Disk disk, long number, Consumer<Finding> found) throws IOException {
     run(disk, number, Optional.empty(), found);
   }

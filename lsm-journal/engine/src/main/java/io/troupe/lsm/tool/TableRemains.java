@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** What can be read of a table that does not verify: counted, and written into another one. */
+/**
+ * Summarizes the readable contents of a corrupt table, and optionally copies them to a new table.
+ */
 final class TableRemains implements TableSalvage.Visitor {
 
   private static final String OLDER =
@@ -41,15 +43,15 @@ final class TableRemains implements TableSalvage.Visitor {
   }
 
   /**
-   * What was found.
+   * The result of inspecting a table.
    *
-   * @param index none when the table does not say any more
-   * @param meta of what is left; none when nothing is
-   * @param losses without index and sequence numbers
+   * @param index the index id; empty if the footer is corrupt
+   * @param meta metadata of the readable contents; empty if there are none
+   * @param losses the losses, without index and sequence numbers
    */
   record Found(OptionalInt index, Optional<TableMeta> meta, List<Loss> losses) {}
 
-  /** Reads a table. */
+  /** Summarizes a table without writing anything. */
   static Found look(Disk disk, long number) throws IOException {
     var remains = new TableRemains(number, Optional.empty());
     OptionalInt index = TableSalvage.read(disk, number, remains);
@@ -61,7 +63,7 @@ final class TableRemains implements TableSalvage.Visitor {
         List.copyOf(remains.losses));
   }
 
-  /** Writes what a table still has, which is something, into another one. */
+  /** Copies a table's readable contents, which must not be empty, to a new table. */
   static TableMeta write(Disk disk, long number, TableWriter to) throws IOException {
     TableSalvage.read(disk, number, new TableRemains(number, Optional.of(to)));
     return to.finish();

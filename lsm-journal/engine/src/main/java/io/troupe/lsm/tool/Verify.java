@@ -21,9 +21,9 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Reads every byte of a store and tells all that does not hold: checksums, the order of entries,
- * tables of a level that overlap, what the manifest says of each table, filters that do not know
- * their keys, gaps in the log, files of nobody. Writes nothing.
+ * Reads every byte of a store and reports all problems: bad checksums, misordered entries,
+ * overlapping tables in a level, mismatches with the manifest, filters that miss keys, gaps in the
+ * log and stray files. Writes nothing.
  */
 public final class Verify {
 
@@ -36,9 +36,9 @@ public final class Verify {
   /**
    * Verifies the store in a directory.
    *
-   * @param found told of each finding as it comes
-   * @return how many things are wrong; notes do not count
-   * @throws IOException when a process has the store open, or the disk fails
+   * @param found receives each finding immediately
+   * @return the number of errors, excluding notes
+   * @throws IOException if a process has the store open, or on an I/O error
    */
   public static int run(Path directory, Consumer<Finding> found) throws IOException {
     Disk disk = FileDisk.readOnly(directory);
@@ -121,7 +121,6 @@ public final class Verify {
     }
   }
 
-  /** As far as tables can be checked without a manifest. */
   private static void tablesAlone(Disk disk, Consumer<Finding> found) throws IOException {
     for (String name : disk.list()) {
       Optional<Long> number = TableFormat.number(name);

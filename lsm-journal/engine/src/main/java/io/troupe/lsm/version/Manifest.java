@@ -25,7 +25,7 @@ public final class Manifest implements Closeable {
   private static final String CURRENT_NEW = "CURRENT.tmp";
   private static final int FILL_BYTES = 16 << 10;
 
-  /** A manifest is written anew when it is longer than this and than four times its first edit. */
+  /** A manifest is rewritten once it exceeds both this size and four times its first edit. */
   private static final long ROLL_BYTES = 1 << 20;
 
   private final long number;
@@ -40,7 +40,7 @@ public final class Manifest implements Closeable {
     this.file = file;
   }
 
-  /** The version that the current manifest of a disk describes; none when there never was one. */
+  /** Loads the version from the current manifest; empty if there has never been one. */
   public static Optional<Version> load(Disk disk) throws IOException {
     List<String> names = disk.list();
     if (!names.contains(CURRENT)) {
@@ -79,8 +79,8 @@ public final class Manifest implements Closeable {
   }
 
   /**
-   * Makes durable what {@link #load} read: the last edit, or the name of the file, may be in the
-   * page cache only. Each edit before it was synced.
+   * Makes the state that {@link #load} read durable. The last edit and the file's name may exist
+   * only in the page cache; earlier edits were synced.
    */
   public static void secure(Disk disk) throws IOException {
     Optional<Long> number = currentNumber(disk);
@@ -111,12 +111,12 @@ public final class Manifest implements Closeable {
     }
   }
 
-  /** The file of the current manifest; none when what names it does not verify. */
+  /** Returns the current manifest's file name; empty if CURRENT is missing or corrupt. */
   public static Optional<String> currentFile(Disk disk) throws IOException {
     return currentNumber(disk).map(ManifestFormat::fileName);
   }
 
-  /** The number of the current manifest; none when what names it does not verify. */
+  /** Returns the current manifest's number; empty if CURRENT is missing or corrupt. */
   public static Optional<Long> currentNumber(Disk disk) throws IOException {
     if (!disk.list().contains(CURRENT)) {
       return Optional.empty();
@@ -124,22 +124,19 @@ public final class Manifest implements Closeable {
     try {
       return Optional.of(current(disk));
     } catch (CorruptionException e) {
-      return Optional.empty(); // whoever loads it is told
+      return Optional.empty(); // load reports the corruption
     }
   }
 
-  /** Whether that is the name of a manifest. */
+  /** Whether a file name is that of a manifest. */
   public static boolean isManifest(String fileName) {
     return ManifestFormat.number(fileName).isPresent();
   }
 
-  /** Where a file has something that does not verify. */
+  /** The location of invalid bytes in a file. */
   public record Place(String file, long offset) {}
 
-  /**
-   * Where the current manifest, which verified, ends with an edit that does not: as a crash leaves
-   * it.
-   */
+  /** Returns the location of a torn last edit in the otherwise valid current manifest, if any. */
   public static Optional<Place> tornTail(Disk disk) throws IOException {
     Optional<String> name = currentFile(disk);
     if (name.isEmpty()) {
@@ -217,7 +214,7 @@ public final class Manifest implements Closeable {
     edits++;
   }
 
-  /** Whether it has grown so long that it should be written anew. */
+  /** Whether the manifest has grown enough to be rewritten. */
   public boolean isLong() {
     return position > ROLL_BYTES && position > 4 * firstBytes;
   }

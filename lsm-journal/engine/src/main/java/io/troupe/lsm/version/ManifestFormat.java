@@ -31,9 +31,10 @@ import java.util.zip.CRC32C;
  * CURRENT:  | magic TRCU | version | manifest number u64 | crc32c of all before |
  * </pre>
  *
- * <p>The length counts from the magic to the end of the body; the checksum covers everything from
- * file number on. The first edit (number 0) makes the whole version. Each edit is synced before the
- * next is written: an edit that does not verify is a torn tail only when none follows.
+ * <p>The length spans from the magic to the end of the body. The checksum covers the file number
+ * and everything after it. The first edit (number 0) describes the complete version. Each edit is
+ * synced before the next is written, so an invalid edit is a torn tail only if no valid one
+ * follows.
  */
 final class ManifestFormat {
 
@@ -127,8 +128,8 @@ final class ManifestFormat {
   }
 
   /**
-   * The length of the edit at an offset; 0 when what is there does not verify as the edit of that
-   * number, -1 for any number.
+   * Returns the length of the edit at an offset, or 0 if no valid edit with that number is there. A
+   * {@code number} of -1 matches any edit.
    */
   static int lengthAt(String file, ByteBuffer bytes, int offset, long manifest, long number)
       throws CorruptionException {
@@ -140,7 +141,7 @@ final class ManifestFormat {
     return length;
   }
 
-  /** As {@link #lengthAt}, whatever the format version, which no checksum covers. */
+  /** Like {@link #lengthAt}, but ignores the format version, which the checksum does not cover. */
   static int lengthOfAnyVersion(ByteBuffer bytes, int offset, long manifest, long number) {
     int left = bytes.limit() - offset;
     if (left < EDIT_HEADER_BYTES

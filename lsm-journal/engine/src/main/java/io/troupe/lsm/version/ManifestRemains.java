@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the edits that verify say of a store whose manifest does not: no version, since edits are
- * missing in between, but each of these things was true once.
+ * Facts salvaged from the intact edits of corrupt manifests. Each was true at some time, but with
+ * edits missing they do not form a version.
  *
- * @param indices names by id
- * @param tables that came, and are not known to have gone
- * @param gone numbers of tables that went, for good
+ * @param indices index names by id
+ * @param tables tables that were added and are not known to have been removed
+ * @param gone numbers of permanently removed tables
  * @param flushedSequence all batches up to this one are in tables
- * @param nextFile a number above those that are known to have been given out
+ * @param nextFile a number above all known file numbers
  */
 public record ManifestRemains(
     Map<Integer, String> indices,
@@ -27,9 +27,9 @@ public record ManifestRemains(
     long nextFile) {
 
   /**
-   * Reads the manifests of a disk, which are known to be of this format version.
+   * Reads a disk's manifests, which must have the current format version.
    *
-   * @param below manifests with this number, or higher ones, are not of the store
+   * @param below manifests with this or a higher number are ignored
    */
   public static ManifestRemains read(Disk disk, long below) throws IOException {
     Map<Integer, String> indices = new HashMap<>();
@@ -60,7 +60,7 @@ public record ManifestRemains(
         }
         for (VersionEdit.Added added : edit.added()) {
           tables.put(added.table().number(), added.table());
-          gone.remove(added.table().number()); // it went to another level
+          gone.remove(added.table().number()); // moved to another level
         }
         flushed = Math.max(flushed, edit.flushedSequence());
         nextFile = Math.max(nextFile, edit.nextFile());

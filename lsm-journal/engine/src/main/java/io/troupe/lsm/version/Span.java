@@ -4,15 +4,15 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * From one key to another.
+ * The key range of one or more tables.
  *
- * @param smallest the first key
- * @param largest the last key
- * @param openEnd whether {@code largest} itself does not belong to it
+ * @param smallest the inclusive lower bound
+ * @param largest the upper bound
+ * @param openEnd whether the upper bound is exclusive
  */
 public record Span(byte[] smallest, byte[] largest, boolean openEnd) {
 
-  /** The narrowest span around some tables. There must be one. */
+  /** Returns the smallest range that covers a non-empty list of tables. */
   public static Span around(List<TableMeta> tables) {
     Span span = tables.getFirst().span();
     for (int i = 1; i < tables.size(); i++) {
@@ -21,7 +21,7 @@ public record Span(byte[] smallest, byte[] largest, boolean openEnd) {
     return span;
   }
 
-  /** The narrowest span around both. */
+  /** Returns the smallest range that covers this one and another. */
   public Span with(Span other) {
     int order = Arrays.compareUnsigned(largest, other.largest);
     Span last = order > 0 ? this : order < 0 || openEnd ? other : this;
@@ -36,7 +36,7 @@ public record Span(byte[] smallest, byte[] largest, boolean openEnd) {
     return !endsBefore(other.smallest) && !other.endsBefore(smallest);
   }
 
-  /** Whether that key and all above it lie behind. */
+  /** Whether the whole range lies below the key. */
   public boolean endsBefore(byte[] key) {
     int order = Arrays.compareUnsigned(largest, key);
     return order < 0 || (order == 0 && openEnd);

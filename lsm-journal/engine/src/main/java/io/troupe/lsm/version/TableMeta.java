@@ -3,19 +3,19 @@ package io.troupe.lsm.version;
 import java.util.Arrays;
 
 /**
- * What the manifest knows of a table.
+ * A table's entry in the manifest.
  *
- * @param number its file number
- * @param index id of the index that it belongs to
- * @param bytes size of the file
- * @param entries how many versions it holds
- * @param tombstones how many of them are deletes
- * @param ranges how many deletes of ranges it holds besides
- * @param lowestSequence of its versions and deletes of ranges
- * @param highestSequence of its versions and deletes of ranges
- * @param smallest its first key, or the start of its first range
- * @param largest its last key, or the end of its last range
- * @param openEnd whether {@code largest} is the end of a range, which does not belong to it
+ * @param number the file number
+ * @param index id of the table's index
+ * @param bytes the file size
+ * @param entries number of versions
+ * @param tombstones number of those that are tombstones
+ * @param ranges number of range tombstones, which do not count as entries
+ * @param lowestSequence lowest sequence number of any entry or range tombstone
+ * @param highestSequence highest sequence number of any entry or range tombstone
+ * @param smallest the first key, or the start of the first range tombstone
+ * @param largest the last key, or the end of the last range tombstone
+ * @param openEnd whether {@code largest} is the exclusive end of a range tombstone
  */
 public record TableMeta(
     long number,
@@ -30,7 +30,7 @@ public record TableMeta(
     byte[] largest,
     boolean openEnd) {
 
-  /** A table without deletes of ranges. */
+  /** Describes a table without range tombstones. */
   public TableMeta(
       long number,
       int index,
@@ -55,12 +55,12 @@ public record TableMeta(
         false);
   }
 
-  /** Whether the table says nothing about that key or any above it. */
+  /** Whether the table's whole key range lies below the key. */
   public boolean endsBefore(byte[] key) {
     return endsBefore(key, key.length);
   }
 
-  /** As {@link #endsBefore(byte[])}, for a key that is the start of an array. */
+  /** Like {@link #endsBefore(byte[])}, for the first {@code length} bytes of the array. */
   public boolean endsBefore(byte[] key, int length) {
     int order = Arrays.compareUnsigned(largest, 0, largest.length, key, 0, length);
     return order < 0 || (order == 0 && openEnd);
@@ -71,13 +71,13 @@ public record TableMeta(
     return covers(key, key.length);
   }
 
-  /** As {@link #covers(byte[])}, for a key that is the start of an array. */
+  /** Like {@link #covers(byte[])}, for the first {@code length} bytes of the array. */
   public boolean covers(byte[] key, int length) {
     return Arrays.compareUnsigned(smallest, 0, smallest.length, key, 0, length) <= 0
         && !endsBefore(key, length);
   }
 
-  /** Its keys, and the ranges that it deletes. */
+  /** Returns the key range of the entries and range tombstones. */
   public Span span() {
     return new Span(smallest, largest, openEnd);
   }

@@ -11,11 +11,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The tables of a store at one moment, and how far they reach. Immutable.
+ * An immutable set of a store's live tables, and the log position that they cover.
  *
- * <p>Level 0 of an index holds whole memtables, the newest first; their keys overlap. On each level
- * below, the tables are ordered by key and do not overlap. All versions of a key on a level are
- * newer than those on the levels below.
+ * <p>Level 0 of an index holds flushed memtables, newest first, with overlapping keys. On each
+ * deeper level, tables are sorted by key and disjoint. A key's versions on one level are newer than
+ * those on deeper levels.
  */
 public final class Version {
 
@@ -36,7 +36,7 @@ public final class Version {
   private final long flushedSequence;
   private final long walFrom;
   private final long nextFile;
-  private final BitSet deletedIn; // indices with tables that have deletes of ranges
+  private final BitSet deletedIn; // indices whose tables have range tombstones
 
   private Version(
       List<Index> indices,
@@ -57,12 +57,12 @@ public final class Version {
     }
   }
 
-  /** A store without anything. */
+  /** Returns the version of an empty store. */
   public static Version empty() {
     return new Version(List.of(), List.of(), 0, 1, 1);
   }
 
-  /** The indices that tables or the manifest know. */
+  /** Returns the indices declared in the manifest. */
   public List<Index> indices() {
     return indices;
   }
@@ -82,7 +82,7 @@ public final class Version {
     return index < tables.size() ? tables.get(index) : NO_TABLES;
   }
 
-  /** Whether any table of an index has deletes of ranges. */
+  /** Whether any table of an index has range tombstones. */
   public boolean hasRanges(int index) {
     return deletedIn.get(index);
   }
@@ -97,12 +97,12 @@ public final class Version {
     return flushedSequence;
   }
 
-  /** The first segment of the log that is needed. */
+  /** Returns the first log segment that recovery needs. */
   public long walFrom() {
     return walFrom;
   }
 
-  /** A number that no file has had. */
+  /** Returns the next unused file number. */
   public long nextFile() {
     return nextFile;
   }
@@ -125,7 +125,7 @@ public final class Version {
     return bytes;
   }
 
-  /** The tables of a level that have keys in a span; below level 0 in order. */
+  /** Returns a level's tables that overlap a key range, in key order except on level 0. */
   public List<TableMeta> overlapping(int index, int level, Span span) {
     List<TableMeta> tables = level(index, level);
     if (level == 0) {
@@ -139,7 +139,7 @@ public final class Version {
     return tables.subList(from, to);
   }
 
-  /** The place of the first of sorted tables that does not end before a key. */
+  /** Returns the position of the first table in a sorted list that does not end before the key. */
   public static int firstReaching(List<TableMeta> sorted, byte[] key) {
     int low = 0;
     int high = sorted.size();
@@ -154,7 +154,7 @@ public final class Version {
     return low;
   }
 
-  /** This version with an edit. */
+  /** Returns the version that results from an edit. */
   public Version apply(VersionEdit edit) {
     List<Index> names = new ArrayList<>(indices);
     names.addAll(edit.declared());
@@ -181,7 +181,7 @@ public final class Version {
         Math.max(nextFile, edit.nextFile()));
   }
 
-  /** The edit that makes this version out of the empty one. */
+  /** Returns the edit that builds this version from the empty one. */
   public VersionEdit asEdit() {
     List<VersionEdit.Added> added = new ArrayList<>();
     for (List<List<TableMeta>> levels : tables) {

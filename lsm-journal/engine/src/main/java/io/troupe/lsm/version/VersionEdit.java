@@ -4,15 +4,14 @@ import io.troupe.lsm.Index;
 import java.util.List;
 
 /**
- * One atomic change of a {@link Version}. The numbers only ever grow: an edit that has nothing to
- * say of one gives 0.
+ * An atomic change to a {@link Version}. The three numbers only increase; 0 leaves one unchanged.
  *
- * @param declared indices that become known
- * @param added tables that come
- * @param removed tables that go
+ * @param declared new indices
+ * @param added tables to add
+ * @param removed tables to remove
  * @param flushedSequence all batches up to this one are in tables
- * @param walFrom the first segment of the log that is needed
- * @param nextFile a number that no file has had
+ * @param walFrom the first log segment that recovery needs
+ * @param nextFile the next unused file number
  */
 public record VersionEdit(
     List<Index> declared,
@@ -22,9 +21,9 @@ public record VersionEdit(
     long walFrom,
     long nextFile) {
 
-  /** A table comes to a level. */
+  /** Adds a table to a level. */
   public record Added(int level, TableMeta table) {}
 
-  /** A table goes from a level of an index. */
+  /** Removes a table from a level of an index. */
   public record Removed(int index, int level, long number) {}
 }

@@ -1,6 +1,6 @@
 /**
- * Which tables make up the store: a pure {@link io.troupe.lsm.version.Version}, changed by {@link
- * io.troupe.lsm.version.VersionEdit}s that the {@link io.troupe.lsm.version.Manifest} keeps.
+ * The set of live tables: an immutable {@link io.troupe.lsm.version.Version}, changed by {@link
+ * io.troupe.lsm.version.VersionEdit}s that the {@link io.troupe.lsm.version.Manifest} persists.
  */
 @NullMarked
 package io.troupe.lsm.version;

@@ -8,9 +8,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * How far the log went when the store was closed last. A log that is cut short, or lacks its newest
- * segment, looks like one that was never longer: this file tells them apart. Since sequence numbers
- * are never given twice, it stays true when the store goes on.
+ * Records the log's last sequence number at a clean close. Without it, a truncated log or a missing
+ * newest segment would be undetectable. The value remains a valid lower bound after reopening,
+ * because sequence numbers are never reused.
  *
  * <pre>
  * log-end: | magic TRLE | version | last sequence u64 | crc32c of all before |
@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
  */
 public final class LogEnd {
 
-  /** The file. */
+  /** The file name. */
   public static final String FILE = "log-end";
 
   private static final int MAGIC = 0x54524c45; // TRLE
@@ -28,7 +28,7 @@ public final class LogEnd {
 
   private LogEnd() {}
 
-  /** The last batch at the last close; 0 when that is not known. */
+  /** Returns the last sequence number at the last clean close, or 0 if unknown. */
   public static long read(Disk disk) throws IOException {
     if (!disk.list().contains(FILE)) {
       return 0;
@@ -45,14 +45,14 @@ public final class LogEnd {
     return bytes.getLong(8);
   }
 
-  /** Notes the last batch; all up to it is durable. */
+  /** Records the last sequence number. All batches up to it must be durable. */
   public static void write(Disk disk, long sequence) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES);
     bytes.putInt(MAGIC).putInt(VERSION).putLong(sequence).putInt(checksum(bytes));
     WholeFile.replace(disk, FILE, bytes.flip());
   }
 
-  /** What to say of a log that does not go as far. */
+  /** Returns the error message for a log that ends before the recorded sequence number. */
   public static String missing(long last, long known) {
     return "the log ends with batch "
         + last

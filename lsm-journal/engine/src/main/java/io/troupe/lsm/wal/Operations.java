@@ -7,21 +7,21 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Operations in the form that they have in the log, end to end in an array, and a walk over them in
- * place. A batch is put into this form once, by who fills it; the log copies it, memtables are
- * filled from it, recovery and tails read it. Allocates nothing per operation. For one thread.
+ * Encodes the operations of a batch, and iterates over them in place. A batch is encoded once, as
+ * it is filled; the log, the memtables, recovery and tails all use those bytes. Allocates nothing
+ * per operation. Not thread-safe.
  *
  * <pre>
  * operation: 0           4         5                7                  11
  *            | index u32 | kind u8 | key length u16 | value length u32 | key | value |
  * </pre>
  *
- * <p>The kind is one of {@link io.troupe.lsm.entry.Kind}, or {@link #DELETE_RANGE}: then the key is
- * the first one of the range, and the value the first key behind it.
+ * <p>The kind is one of {@link io.troupe.lsm.entry.Kind} or {@link #DELETE_RANGE}. For a range
+ * delete, the key is the inclusive start and the value the exclusive end.
  */
 public final class Operations {
 
-  /** What an operation takes besides key and value. */
+  /** Size of an operation's header. */
   public static final int OVERHEAD_BYTES = 11;
 
   /** Kind of an operation that deletes a range of keys. */
@@ -42,9 +42,9 @@ public final class Operations {
   private int position;
 
   /**
-   * Writes an operation, for which there has to be room.
+   * Encodes an operation into an array with sufficient space.
    *
-   * @return where the next one goes
+   * @return the offset after the operation
    */
   public static int write(byte[] to, int at, int index, byte kind, byte[] key, byte[] value) {
     INT.set(to, at, index);
@@ -56,7 +56,7 @@ public final class Operations {
     return at + OVERHEAD_BYTES + key.length + value.length;
   }
 
-  /** Starts in front of the first of so many operations of an array that was verified. */
+  /** Positions this iterator before the first of {@code count} operations in a verified array. */
   public Operations over(byte[] array, int from, int count) {
     bytes = array;
     position = from;
@@ -64,7 +64,7 @@ public final class Operations {
     return this;
   }
 
-  /** Moves to the next one; false at the end. */
+  /** Advances to the next operation, or returns false at the end. */
   public boolean next() {
     if (left == 0) {
       return false;
@@ -104,7 +104,7 @@ public final class Operations {
     return (int) INT.get(bytes, at + VALUE_LENGTH);
   }
 
-  /** What a {@link #DELETE_RANGE} says. */
+  /** Decodes the current {@link #DELETE_RANGE} operation. */
   public RangeTombstone rangeTombstone(long sequence) {
     return new RangeTombstone(
         Arrays.copyOfRange(bytes, keyAt(), keyAt() + keyLength()),
@@ -112,12 +112,12 @@ public final class Operations {
         sequence);
   }
 
-  /** Where the current one starts. */
+  /** Returns the current operation's start offset. */
   public int start() {
     return at;
   }
 
-  /** Where the current one ends. */
+  /** Returns the current operation's end offset. */
   public int end() {
     return position;
   }

@@ -12,38 +12,39 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes segments ready before they are needed, with a header of their own and their name durable.
+ * Prepares log segments in advance, each with a new header and a durable name. Thread-safe.
  *
- * <p>Those of a log that is synced often are filled with zeros and synced. A write into such a
- * segment changes no metadata of the file, so that a sync is one write of the device (100 against
- * 200 µs on the machine this was measured on). Filling them writes the log twice, which is too much
- * for a log that hardly anybody syncs: its segments have their room on the disk, and no more. Which
- * of the two it is, {@link #syncs} tells. A file that is as long as a segment was written from
- * start to end; one that only has its room is as long as what was written.
+ * <p>For a frequently synced log, segments are zero-filled and synced first. Writes then change no
+ * file metadata, so a sync is a single device write (measured: 100 instead of 200 µs). Zero-filling
+ * writes the log twice, so a rarely synced log gets segments that are only fallocated. {@link
+ * #syncs(boolean)} selects the mode. A file of full segment length has been written throughout; a
+ * fallocated one is only as long as its data.
  *
- * <p>Segments that are not needed any more are used again rather than filled anew. Thread-safe.
+ * <p>Obsolete segments are recycled, which avoids filling new ones.
  */
 public final class SegmentPool implements AutoCloseable {
 
-  /** What recovery finds under a name of this kind was never a segment, or is one no longer. */
+  /** Marks files that are not yet, or no longer, segments. */
   static final String TEMPORARY = ".tmp";
 
   private static final int MAX_SPARE = 4;
 
-  /** More at a time makes large folios, in which a small write takes 2 to 4 µs instead of 1. */
+  /** Larger writes create large folios, in which a small write takes 2 to 4 µs instead of 1. */
   private static final int FILL_BYTES = 64 << 10;
 
   private static final int SYNC_BYTES = 4 * FILL_BYTES;
 
-  /** Filled in a few milliseconds, and enough for about as long as a large one takes. */
+  /**
+   * Size of an on-demand segment. It is zero-filled in milliseconds and lasts about as long as
+   * preparing a full one takes.
+   */
   private static final int SMALL_BYTES = 4 << 20;
 
-  /** What a segment that is used again may lack at its end: a frame that did not fit. */
+  /** A recycled file may be short by this fraction, because its next frame did not fit. */
   private static final int MAX_REST_PART = 16;
 
   private static final String SPARE = "spare-";
 
-  /** What is known of the traffic. */
   private enum Syncs {
     UNKNOWN,
     OFTEN,
@@ -53,7 +54,7 @@ public final class SegmentPool implements AutoCloseable {
   /**
    * A segment that is ready to be written.
    *
-   * @param filled whether it was written before, so that a sync changes no metadata
+   * @param filled whether all its blocks have been written, so that a sync changes no metadata
    */
   record Segment(long number, long salt, DiskFile file, int bytes, boolean filled) {}
 
@@ -74,9 +75,9 @@ public final class SegmentPool implements AutoCloseable {
   }
 
   /**
-   * What the log is like by now; to be followed by {@link #prepare} when it changed.
+   * Records whether the log is synced frequently.
    *
-   * @return whether that is something else than before
+   * @return whether the mode changed, in which case {@link #prepare} should run
    */
   boolean syncs(boolean often) {
     Syncs now = often ? Syncs.OFTEN : Syncs.SELDOM;
@@ -85,20 +86,20 @@ public final class SegmentPool implements AutoCloseable {
     return changed;
   }
 
-  /** Whether a segment that syncs are fast in is wanted and there. */
+  /** Whether the log should switch early to an available filled segment for faster syncs. */
   boolean offersFaster(Segment current) {
     return !current.filled() && syncs == Syncs.OFTEN && hasFilled();
   }
 
-  /** Whether the next segment that is taken, or the one behind it, is a filled one. */
+  /** Whether one of the next two segments is filled. */
   private synchronized boolean hasFilled() {
     return !spare.isEmpty() || (ready != null && ready.filled());
   }
 
   /**
-   * Makes one ready if none is, and a filled one if that is what the log needs now. Fills without
-   * holding up who takes one meanwhile. Does nothing before it is known what the log is like: a
-   * store that is opened and not written to would fill a segment for nothing.
+   * Ensures that a segment is ready, and a filled one if the log needs that. Zero-fills outside the
+   * lock. Creates no file while the sync frequency is unknown, so that an idle store does not fill
+   * a segment needlessly.
    */
   public void prepare() throws IOException {
     String unused;
@@ -130,8 +131,8 @@ public final class SegmentPool implements AutoCloseable {
   }
 
   /**
-   * The next segment. When none is ready it is one that is made at once: nobody waits until a large
-   * one is filled. The caller closes its file.
+   * Returns the next segment. If none is ready, creates one quickly instead of waiting for a
+   * full-sized one to be filled. The caller closes its file.
    */
   synchronized Segment take() throws IOException {
     Segment taken = ready;
@@ -151,12 +152,12 @@ public final class SegmentPool implements AutoCloseable {
     return taken;
   }
 
-  /** Number of the segment that is written, or 0 before there is one. Any thread. */
+  /** Returns the number of the active segment, or 0 if there is none yet. Thread-safe. */
   public long newestTaken() {
     return newestTaken;
   }
 
-  /** Takes back a file that is no segment any more: keeps it for later, or deletes it. */
+  /** Keeps an obsolete segment file as a spare, or deletes it. */
   public void recycle(String file) throws IOException {
     String name;
     synchronized (this) {
@@ -174,7 +175,7 @@ public final class SegmentPool implements AutoCloseable {
     }
   }
 
-  /** Takes over what an earlier pool kept for later. */
+  /** Adopts the spare files of a previous run. */
   public synchronized void adopt() throws IOException {
     for (String name : disk.list()) {
       if (isSpare(name)) {
@@ -188,7 +189,7 @@ public final class SegmentPool implements AutoCloseable {
     }
   }
 
-  /** Whether a file was kept for later. It was a segment, and so is filled. */
+  /** Whether a file is a spare: a former segment, and therefore filled. */
   static boolean isSpare(String name) {
     return name.matches(SPARE + "[0-9]{1,18}" + TEMPORARY);
   }
@@ -197,7 +198,7 @@ public final class SegmentPool implements AutoCloseable {
     return Long.parseLong(spare.substring(SPARE.length(), spare.length() - TEMPORARY.length()));
   }
 
-  /** Whether a file was written as far as a segment goes, but for a little. */
+  /** Whether a file has been written almost to the segment size. */
   private boolean isWhole(String file) throws IOException {
     try (DiskFile opened = disk.open(file)) {
       long size = opened.size();
@@ -205,7 +206,7 @@ public final class SegmentPool implements AutoCloseable {
     }
   }
 
-  /** Writes what such a file lacks; false when the disk is full, and the file is gone. */
+  /** Zero-fills a file up to the segment size. On a full disk, deletes it and returns false. */
   private boolean fillRest(String name) throws IOException {
     try (DiskFile file = disk.open(name)) {
       int size = Math.toIntExact(file.size());
@@ -219,7 +220,7 @@ public final class SegmentPool implements AutoCloseable {
     }
   }
 
-  /** Deletes what is kept for later, to make room. */
+  /** Deletes the spare files to free disk space. */
   public synchronized void shrink() throws IOException {
     while (!spare.isEmpty()) {
       disk.delete(spare.remove());
@@ -227,8 +228,8 @@ public final class SegmentPool implements AutoCloseable {
   }
 
   /**
-   * Deletes what was made ready and what is kept for later: before a close, since the next start
-   * would only read the one as an empty segment and delete the others. Closed afterwards.
+   * Deletes the prepared segment and the spares, which the next start would only read as empty or
+   * delete. Call just before {@link #close}.
    */
   public synchronized void giveBack() throws IOException {
     shrink();
@@ -257,7 +258,7 @@ public final class SegmentPool implements AutoCloseable {
     return segment(temporary, file, Math.toIntExact(file.size()), true);
   }
 
-  /** A segment that has its room on the disk; null when the file system cannot do that. */
+  /** Creates a fallocated segment, or returns null if the file system does not support that. */
   private @Nullable Segment reserved() throws IOException {
     String name = fresh();
     DiskFile file = disk.createLog(name);
@@ -273,7 +274,7 @@ public final class SegmentPool implements AutoCloseable {
     return reserved ? segment(name, file, segmentBytes, false) : null;
   }
 
-  /** Makes a file a segment. */
+  /** Turns a temporary file into a segment by writing its header and renaming it. */
   private Segment segment(String temporary, DiskFile file, int bytes, boolean filled)
       throws IOException {
     long number = nextNumber;
@@ -295,7 +296,7 @@ public final class SegmentPool implements AutoCloseable {
     }
   }
 
-  /** Makes a file of zeros. */
+  /** Creates a zero-filled file. */
   private void fill(String name, int bytes) throws IOException {
     boolean done = false;
     try (DiskFile file = disk.create(name)) {
@@ -315,7 +316,7 @@ public final class SegmentPool implements AutoCloseable {
       zeros.clear().limit(Math.min(zeros.capacity(), to - at));
       file.write(at, zeros);
       if (at - synced >= SYNC_BYTES) {
-        // Piece by piece: one sync of it all would hold up the syncs of the log.
+        // Sync per chunk: one large sync would delay log syncs.
         file.force();
         synced = at;
       }

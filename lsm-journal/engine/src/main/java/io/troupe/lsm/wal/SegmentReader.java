@@ -8,15 +8,14 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frames of a segment, read through a window that moves over the file: a log of any length is read
- * in memory that stays in the processor's cache, and what was never written costs little. For one
- * thread; the window is used again for the next segment.
+ * Reads a segment's frames through a sliding window that fits the CPU cache, and skips unwritten
+ * regions cheaply. Reusable for further segments. Not thread-safe.
  */
 final class SegmentReader {
 
   private static final int WINDOW_BYTES = 1 << 20;
 
-  /** A read into an array goes through memory outside of the heap of as many bytes. */
+  /** Bounds the temporary direct buffer that the JDK uses for a read into an array. */
   private static final int READ_BYTES = 256 << 10;
 
   private static final byte[] ZEROS = new byte[4096];
@@ -28,7 +27,7 @@ final class SegmentReader {
   private ByteBuffer window = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
   private int windowAt; // where in the file the window starts
 
-  /** Goes on with a file. */
+  /** Switches to a segment file and returns its header. */
   WalFormat.SegmentHeader open(String fileName, DiskFile opened) throws IOException {
     name = fileName;
     file = opened;
@@ -41,7 +40,7 @@ final class SegmentReader {
     return header;
   }
 
-  /** The frame at an offset; null when what is there does not verify. */
+  /** Returns the frame at an offset, or null if no valid frame is there. */
   WalFormat.@Nullable FrameHeader frame(int offset) throws IOException {
     if (size - offset < WalFormat.FRAME_HEADER_BYTES) {
       return null;
@@ -65,10 +64,10 @@ final class SegmentReader {
   }
 
   /**
-   * Looks behind the end of the log for a frame that was written when more than what was read had
-   * been synced.
+   * Fails if a frame beyond the apparent end of the log proves that an unreadable batch was
+   * durable.
    *
-   * @param lastRead the last sequence number read of this segment, -1 for none
+   * @param lastRead the last sequence number read from this segment, or -1
    */
   void rejectLoss(int end, long lastRead) throws IOException {
     int at = end + 8;
@@ -84,13 +83,13 @@ final class SegmentReader {
             throw new CorruptionException(
                 name, end, "a frame does not verify, and one behind it shows that it was durable");
           }
-          looked = at; // the window may be another one
+          looked = at; // the window may have moved
         }
       }
     }
   }
 
-  /** How many bytes from an offset on are zero, and with that no start of a frame. */
+  /** Returns the number of zero bytes to skip at an offset; no frame can start in them. */
   private int zeros(int offset) {
     int from = offset - windowAt;
     int at = from;

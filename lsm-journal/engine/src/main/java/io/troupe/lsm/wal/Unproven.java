@@ -3,14 +3,14 @@ package io.troupe.lsm.wal;
 import java.util.ArrayDeque;
 
 /**
- * The end of the log, of which nothing in it says that it was synced: what frames behind it say of
- * the rest. Frames are handed in as they are read. Small: close together they count as one.
+ * Tracks, during replay, the tail of the log that no later frame confirms as synced. Adjacent
+ * frames are coalesced to save memory.
  */
 final class Unproven {
 
   private static final int PIECE_BYTES = 64 << 10;
 
-  /** Frames from an offset on. */
+  /** A run of frames that starts at an offset. */
   private record Piece(int from, long lastSequence) {}
 
   private final ArrayDeque<Piece> pieces = new ArrayDeque<>();
@@ -34,7 +34,7 @@ final class Unproven {
     pieces.addLast(new Piece(joins ? pieces.removeLast().from() : offset, last));
   }
 
-  /** What there is of it: from an offset of a segment to another. */
+  /** Returns the byte range that may not have been synced. */
   WalReplay.Part part() {
     return new WalReplay.Part(segment, pieces.isEmpty() ? end : pieces.getFirst().from(), end);
   }

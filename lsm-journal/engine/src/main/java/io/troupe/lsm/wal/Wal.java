@@ -7,37 +7,40 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The writing end of the log. For one thread.
+ * Appends to the write-ahead log. Not thread-safe.
  *
- * <p>Use: {@link #ensure} the room for a frame, encode it with {@link #salt}, {@link #durable} and
- * {@link #start}, {@link #append} it, {@link #force}. Only {@code ensure} may be tried again after
- * a failure, and only after {@link NoSpaceException}: nothing of the frame is written by then.
- * After any other failure the end of the log is unknown, and the log must not be used any more.
+ * <p>Call {@link #ensure} for a frame's size, encode the frame with {@link #salt}, {@link #durable}
+ * and {@link #start}, then call {@link #append} and {@link #force}. Only {@link #ensure} may be
+ * retried, and only after {@link NoSpaceException}, when no part of the frame has been written.
+ * After any other failure the end of the log is unknown, and the log must not be used again.
  */
 public final class Wal implements AutoCloseable {
 
   private static final int FILL_BYTES = 1 << 16;
 
   /**
-   * What nobody syncs is written out in pieces of this size: when a segment is full its sync holds
-   * up the writers, and must not have all of it to write.
+   * Write-back of unsynced data starts in chunks of this size, so that the sync at the end of a
+   * segment stalls writers only briefly.
    */
   private static final int WRITE_OUT_BYTES = 1 << 20;
 
   private static final int PAGE_BYTES = 4096;
 
   /**
-   * With fewer bytes for each sync the log is one that is synced often: a sync that changes
-   * metadata takes 100 µs more, which counts as long as the bytes take about as much.
+   * The log counts as frequently synced below this many bytes per sync. Syncing metadata costs an
+   * extra 100 µs, which matters while the data takes about as long.
    */
   private static final int OFTEN_BYTES = 1 << 20;
 
-  /** So many syncs, or so many times those bytes, and it is known which it is. */
+  /**
+   * The sync frequency is evaluated after this many syncs, or after {@link #ENOUGH_BYTES} times the
+   * byte threshold has been written.
+   */
   private static final int ENOUGH_SYNCS = 16;
 
   private static final int ENOUGH_BYTES = 4;
 
-  /** At the end of each segment there is room for the frame of {@link #seal}. */
+  /** Space reserved at the end of each segment for the {@link #seal} frame. */
   private static final int SEAL_BYTES = WalFormat.padded(WalFormat.FRAME_HEADER_BYTES);
 
   private final SegmentPool pool;
@@ -45,19 +48,19 @@ public final class Wal implements AutoCloseable {
   private SegmentPool.Segment segment;
   private int position = WalFormat.SEGMENT_HEADER_BYTES;
   private int end;
-  private int writtenOut; // what is in front of it is on its way to the disk
+  private int writtenOut; // write-back has started up to this offset
   private long written;
   private volatile long durable; // written by one thread
   private final int oftenBytes;
-  private int syncs; // of late
-  private long bytes; // of late
+  private int syncs; // in the current sample
+  private long bytes; // in the current sample
   private boolean changed;
   private long start;
 
   /**
-   * Starts a segment of its own: nothing is ever appended to what an earlier process wrote.
+   * Starts a new segment; nothing is ever appended to an earlier process's segment.
    *
-   * @param lastSequence the newest sequence number that recovery found; all of it is durable
+   * @param lastSequence the last recovered sequence number, up to which everything is durable
    */
   public Wal(SegmentPool pool, WalSegments segments, long lastSequence) throws IOException {
     this.pool = pool;
@@ -86,8 +89,8 @@ public final class Wal implements AutoCloseable {
       return;
     }
     if (position > WalFormat.SEGMENT_HEADER_BYTES) {
-      // Sequence: a frame of the next segment implies that all of this one is durable. Recovery
-      // relies on it.
+      // Sync first: recovery relies on a frame in the next segment implying that this one is
+      // durable.
       sync();
       SegmentPool.Segment next = pool.take();
       segment.file().close();
@@ -103,7 +106,7 @@ public final class Wal implements AutoCloseable {
     }
   }
 
-  /** Writes a frame for which there is room, up to a sequence number. */
+  /** Appends a frame whose last batch is {@code lastSequence}. Call {@link #ensure} first. */
   public void append(ByteBuffer frame, long lastSequence) throws IOException {
     int bytes = frame.remaining();
     if (position + bytes > end) {
@@ -136,8 +139,8 @@ public final class Wal implements AutoCloseable {
   }
 
   /**
-   * Whether the log began or ceased to be synced often since this was asked: then other segments
-   * are to be prepared.
+   * Whether the sync frequency class has changed since the last call, so that another kind of
+   * segment should be prepared.
    */
   public boolean changed() {
     boolean now = changed;
@@ -164,12 +167,11 @@ public final class Wal implements AutoCloseable {
   }
 
   /**
-   * Makes all that was appended durable and then writes behind it that it is, in a frame without
-   * batches: from then on a last frame that does not verify is not the torn one of a crash. The
-   * last thing to be done with a log.
+   * Syncs the log, then appends an empty frame that records this. Damage to the last data frame can
+   * then no longer be mistaken for a torn tail. Must be the last write.
    */
   public void seal(int epoch) throws IOException {
-    force(); // first: what the frame says has to be true when it is on the disk and nothing else is
+    force(); // sync first: the seal must not reach the disk before the frames it confirms
     if (position == WalFormat.SEGMENT_HEADER_BYTES) {
       return;
     }
@@ -201,10 +203,10 @@ public final class Wal implements AutoCloseable {
   }
 
   /**
-   * Gives up what is kept for those who follow the log, because the disk is nearly full.
+   * Deletes the segments retained for log tails, because the disk is nearly full.
    *
    * @param needed the first segment that recovery needs
-   * @return whether anything was
+   * @return whether any segment was released
    */
   public boolean giveUpKept(long needed) throws IOException {
     return segments.release(needed, false);
@@ -221,8 +223,8 @@ public final class Wal implements AutoCloseable {
   }
 
   /**
-   * A batch larger than a segment: its segment grows, with zeros first, so that a full disk is met
-   * before the frame is begun.
+   * Extends the segment with zeros for an oversized batch, so that a full disk is detected before
+   * the frame is written.
    */
   private void extend(int to) throws IOException {
     DiskFile file = segment.file();

@@ -26,34 +26,30 @@ import org.jspecify.annotations.Nullable;
  *            its name in UTF-8; no value), in front of the first batch that names it
  * </pre>
  *
- * <p>A frame is one group of batches, numbered from its first sequence number on without a gap; it
- * is there whole or not at all. The length counts from the length to the last batch, without the
- * padding; the checksum covers everything behind itself. The salt is drawn anew whenever a file
- * becomes a segment: a frame left over from an earlier life of the file never verifies. {@code
- * durable} is the highest sequence number that was known to be synced when the frame was written.
- * It tells corruption from a crash: a frame that does not verify was acknowledged as durable, and
- * is lost, exactly when a later frame says so; otherwise the log ends in front of it. {@code start}
- * is the first sequence number of the segment: it says the same when even the segment's first frame
- * does not verify. The epoch is what the opener of the store gave: who wrote, where several may
- * have.
+ * <p>A frame is one atomic group of consecutively numbered batches. Its length includes the header
+ * and excludes the padding. The checksum covers everything after itself. Each use of a file gets a
+ * new random salt, so stale frames in a recycled file fail verification. The epoch, supplied when
+ * the store is opened, identifies the writer.
  *
- * <p>A store that is closed ends its log with a frame without batches. It says of the frame in
- * front of it what nothing else would: that it was durable.
+ * <p>{@code durable} is the highest sequence number known to be synced when the frame was written.
+ * It distinguishes corruption from a crash: an invalid frame is data loss exactly if a later frame
+ * shows that it was durable, and otherwise marks the end of the log. {@code start}, the segment's
+ * first sequence number, allows the same test if the segment's first frame is invalid. A clean
+ * close appends an empty frame, which confirms that the last data frame was durable.
  *
- * <p>The size is that of a file that was filled before it became a segment: it never gets shorter.
- * It is 0 where the file grows as it is written (and in what earlier versions wrote).
- *
- * <p>The header has a page of its own, so that no torn write of a frame reaches it.
+ * <p>The header's size field is the minimum length of a pre-filled file. It is 0 for a file that
+ * grows as it is written, and in files that predate the field. The header has its own page, so a
+ * torn frame write cannot damage it.
  */
 public final class WalFormat {
 
   static final int SEGMENT_HEADER_BYTES = 4096;
   static final int FRAME_HEADER_BYTES = 48;
 
-  /** What a batch takes besides its operations. */
+  /** Size of a batch's header. */
   public static final int BATCH_BYTES = 4;
 
-  /** What a frame takes besides its batches, at most. */
+  /** Maximum size of a frame's header and padding. */
   public static final int FRAME_BYTES = FRAME_HEADER_BYTES + 8;
 
   private static final int MAGIC = 0x5452574c; // TRWL
@@ -69,16 +65,15 @@ public final class WalFormat {
 
   record SegmentHeader(long number, long salt) {}
 
-  /** What a frame says of itself. */
   record FrameHeader(
       int length, long firstSequence, long durable, long start, int count, int epoch) {}
 
   /** Receives the batches of frames in order. */
   public interface Visitor {
     /**
-     * A batch, in place: valid during the call.
+     * Receives a batch in place, valid only during the call.
      *
-     * @param operations stands in front of the first
+     * @param operations positioned before the first operation
      */
     void batch(long sequence, int epoch, Operations operations) throws IOException;
   }
@@ -99,9 +94,9 @@ public final class WalFormat {
   }
 
   /**
-   * The first page.
+   * Encodes the header page.
    *
-   * @param size of the file, or 0 when it is still to grow
+   * @param size the file size, or 0 if the file will grow
    */
   static ByteBuffer header(long number, long salt, int size) {
     ByteBuffer page = NativeMemory.buffer(SEGMENT_HEADER_BYTES);
@@ -136,19 +131,19 @@ public final class WalFormat {
     return new SegmentHeader(page.getLong(16), page.getLong(24));
   }
 
-  /** Number and salt when their checksum holds, whatever is in front of it. */
+  /** Returns the number and salt if their checksum matches, ignoring the magic and version. */
   static Optional<SegmentHeader> salvageHeader(ByteBuffer page) {
     return page.limit() >= SEGMENT_HEADER_BYTES && page.getInt(8) == crc(page, 16, 32)
         ? Optional.of(new SegmentHeader(page.getLong(16), page.getLong(24)))
         : Optional.empty();
   }
 
-  /** How far a frame of that length reaches. */
+  /** Rounds a frame length up to a multiple of eight. */
   static int padded(int length) {
     return (length + 7) & ~7;
   }
 
-  // ---- encoding: begin, then for each batch batch and its operations, then end
+  // ---- encoding: begin(), then batch() and the operations for each batch, then end()
 
   /** Starts a frame at the buffer's start. */
   public static void begin(
@@ -165,7 +160,7 @@ public final class WalFormat {
     frame.position(FRAME_HEADER_BYTES);
   }
 
-  /** Starts a batch of so many operations, declarations included. */
+  /** Starts a batch. The operation count includes index declarations. */
   public static void batch(ByteBuffer frame, int operations) {
     frame.putInt(operations);
   }
@@ -187,7 +182,7 @@ public final class WalFormat {
 
   // ---- decoding
 
-  /** The frame at an offset of a segment's bytes; null when what is there does not verify. */
+  /** Returns the frame at an offset, or null if no valid frame is there. */
   static @Nullable FrameHeader frameAt(ByteBuffer segment, int offset, long salt) {
     int left = segment.limit() - offset;
     if (left < FRAME_HEADER_BYTES || segment.getLong(offset + 8) != salt) {
@@ -209,9 +204,9 @@ public final class WalFormat {
   }
 
   /**
-   * Hands the batches of a frame that verified to a visitor, without those up to a sequence number.
+   * Passes a verified frame's batches with sequence numbers above {@code after} to a visitor.
    *
-   * @param segment has an array
+   * @param segment an array-backed buffer
    */
   static void visit(ByteBuffer segment, int offset, FrameHeader header, long after, Visitor visitor)
       throws IOException {

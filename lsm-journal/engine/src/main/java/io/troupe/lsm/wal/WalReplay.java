@@ -10,11 +10,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads the log after a start.
+ * Replays the log during recovery.
  *
- * <p>The log ends at the first frame that does not verify, unless a frame behind it, in its segment
- * or a later one, says that it had been durable: then acknowledged data is lost, and the store must
- * not be opened as if nothing had been.
+ * <p>The log ends at the first invalid frame, unless a later frame in any segment shows that it was
+ * durable. In that case acknowledged data has been lost, and the store must not open.
  */
 public final class WalReplay {
 
@@ -23,8 +22,10 @@ public final class WalReplay {
   private long last;
 
   /**
+   * Creates a replay.
+   *
    * @param segments numbers of the segments to read, ascending
-   * @param flushed all up to this sequence number is in tables
+   * @param flushed the sequence number up to which all batches are in tables
    */
   private WalReplay(Disk disk, List<Long> segments, long flushed) {
     this.disk = disk;
@@ -52,10 +53,10 @@ public final class WalReplay {
   }
 
   /**
-   * Hands all batches behind {@code flushed} to a visitor. Who is going to write has to {@link
-   * #secure} what it read.
+   * Passes all batches after {@code flushed} to a visitor. A caller that will write must then call
+   * {@link #secure}.
    *
-   * @param from the first segment that is needed; all from there on have to be there
+   * @param from the first required segment; no later one may be missing
    */
   public static Replayed replay(Disk disk, long from, long flushed, Visit visit)
       throws IOException {
@@ -73,13 +74,13 @@ public final class WalReplay {
   }
 
   /**
-   * Says where the segments start that have frames: those that are needed, and older ones as far
-   * back as they go on without a gap.
+   * Registers the first sequence number of each used segment: those that recovery needs, and the
+   * older ones contiguous with them.
    *
-   * @param needed the first that recovery needs
-   * @param end the first that has no frame
+   * @param needed the first segment that recovery needs
+   * @param end the first unused segment
    * @param last the newest sequence number
-   * @return the oldest of them
+   * @return the oldest registered segment
    */
   public static long found(Disk disk, long needed, long end, long last, WalSegments found)
       throws IOException {
@@ -96,7 +97,7 @@ public final class WalReplay {
         if (number < needed && (header.number() != number || first == null)) {
           return oldest;
         }
-        // One without a frame starts where the next one does.
+        // An empty segment has the same start as its successor.
         start = first == null ? start : first.firstSequence();
         found.add(number, start);
         oldest = number;
@@ -104,25 +105,25 @@ public final class WalReplay {
         if (number >= needed) {
           throw e;
         }
-        return oldest; // nobody needs it
+        return oldest; // recovery does not need this segment
       }
     }
     return oldest;
   }
 
   /**
-   * What there is in the log.
+   * The result of a replay.
    *
    * @param lastSequence the newest sequence number
-   * @param unused number of the first segment from which on none has a frame
-   * @param unproven what may be in the page cache alone
+   * @param unused the segment after the last one with a frame
+   * @param unproven the range that may exist only in the page cache
    */
   public record Replayed(long lastSequence, long unused, Part unproven) {}
 
-  /** From an offset of a segment up to another. */
+  /** A byte range of a segment. */
   public record Part(long segment, int from, int to) {}
 
-  /** Makes durable what was read, before anything is built upon it. */
+  /** Makes the replayed but possibly unsynced range durable, before new writes depend on it. */
   public static void secure(Disk disk, Part unproven) throws IOException {
     if (unproven.from() < unproven.to()) {
       try (DiskFile file = disk.open(fileName(unproven.segment()))) {
@@ -131,14 +132,14 @@ public final class WalReplay {
     }
   }
 
-  /** Gives the visitor for a segment. */
+  /** Supplies the visitor for each segment. */
   public interface Visit {
     WalFormat.Visitor in(long segment) throws IOException;
   }
 
   private Replayed run(long from, long flushed, Visit visit) throws IOException {
     long end = -1; // the last sequence number of the frame read last
-    long unused = from; // the segment behind the last one that has a frame
+    long unused = from; // the segment after the last one with a frame
     String brokenFile = "";
     int brokenAt = 0;
     var reader = new SegmentReader();
@@ -153,13 +154,13 @@ public final class WalReplay {
         }
         WalFormat.Visitor visitor = visit.in(number);
         int offset = WalFormat.SEGMENT_HEADER_BYTES;
-        long read = -1; // the same, within this segment
+        long read = -1; // the last sequence number read from this segment
         for (WalFormat.FrameHeader frame = reader.frame(offset);
             frame != null;
             frame = reader.frame(offset)) {
           long first = frame.firstSequence();
           if (first <= end || first > Math.max(end, flushed) + 1) {
-            // In front of a segment's first frame it is the segment before that lacks something.
+            // A gap before a segment's first frame means that the previous segment is incomplete.
             boolean here = read >= 0 || brokenFile.isEmpty();
             throw new CorruptionException(
                 here ? name : brokenFile,

@@ -9,15 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads a segment of the log, and goes on behind frames that do not verify. */
+/** Scans a log segment for all valid frames, continuing past corrupt ones. */
 public final class WalScan {
 
   private static final int STEP_BYTES = 8;
 
   /**
-   * A frame that verified.
+   * A valid frame.
    *
-   * @param behindGap whether what is in front of it does not verify
+   * @param behindGap whether invalid data precedes it in the segment
    */
   public record Frame(
       int offset, long first, int count, long durable, long start, int epoch, boolean behindGap) {
@@ -40,9 +40,9 @@ public final class WalScan {
   }
 
   /**
-   * Reads a segment.
+   * Scans a segment.
    *
-   * @throws CorruptionException when its header does not verify: then no frame does
+   * @throws CorruptionException if its header is corrupt, so that no frame can be verified
    */
   public static WalScan read(Disk disk, long segment) throws IOException {
     String name = WalFormat.fileName(segment);
@@ -56,10 +56,10 @@ public final class WalScan {
   }
 
   /**
-   * Reads a segment of a store that is known to be of this format. Number and salt must verify,
-   * which tell its frames from those of an earlier life of the file.
+   * Scans a segment that is known to have the current format. Only its number and salt must be
+   * intact, because they distinguish its frames from stale ones in a recycled file.
    *
-   * @return none when they do not: then of no frame it is known whether it belongs to the segment
+   * @return empty if the number or salt is corrupt
    */
   public static Optional<WalScan> salvage(Disk disk, long segment) throws IOException {
     ByteBuffer bytes = bytes(disk, WalFormat.fileName(segment));
@@ -110,19 +110,19 @@ public final class WalScan {
     return frames;
   }
 
-  /** The offset behind the last frame that is reached without a gap. */
+  /** Returns the end offset of the initial run of valid frames. */
   public int end() {
     return end;
   }
 
-  /** Whether a frame was begun there that does not verify. */
+  /** Whether an invalid, partly written frame starts at {@link #end()}. */
   public boolean torn() {
     return torn;
   }
 
   /** Hands the batches of a frame to a visitor. */
   public void visit(Frame frame, WalFormat.Visitor visitor) throws IOException {
-    // It verified, under any salt: its own.
+    // The frame has already been verified, so use its own salt.
     WalFormat.FrameHeader header =
         WalFormat.frameAt(bytes, frame.offset(), bytes.getLong(frame.offset() + 8));
     if (header == null) {

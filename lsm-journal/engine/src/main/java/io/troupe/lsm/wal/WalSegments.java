@@ -7,9 +7,8 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * The segments of the log that there are, each with the sequence number that it starts at: those
- * that recovery needs, and before them as many as are to be kept for those who follow the log.
- * Thread-safe.
+ * Tracks the log's segments and their first sequence numbers: those that recovery needs, and older
+ * ones retained for log tails. Thread-safe.
  */
 public final class WalSegments {
 
@@ -19,7 +18,9 @@ public final class WalSegments {
   private final NavigableMap<Long, Long> starts = new TreeMap<>();
 
   /**
-   * @param retainBytes how much is kept that recovery does not need
+   * Creates an empty registry.
+   *
+   * @param retainBytes the amount of log to retain beyond what recovery needs
    */
   public WalSegments(SegmentPool pool, int segmentBytes, long retainBytes) {
     this.pool = pool;
@@ -27,17 +28,17 @@ public final class WalSegments {
     this.retainBytes = retainBytes;
   }
 
-  /** A segment is there. */
+  /** Registers a segment. */
   synchronized void add(long number, long start) {
     starts.put(number, start);
   }
 
   /**
-   * Gives up segments that recovery does not need, the oldest first.
+   * Recycles the segments that are neither needed nor retained, oldest first.
    *
-   * @param needed the first that recovery needs
-   * @param room whether the disk has room to keep any
-   * @return whether there were any
+   * @param needed the first segment that recovery needs
+   * @param room whether the disk has space for retained segments
+   * @return whether any segment was released
    */
   public boolean release(long needed, boolean room) throws IOException {
     long kept = room ? retainBytes / segmentBytes : 0;
@@ -48,19 +49,19 @@ public final class WalSegments {
         if (starts.isEmpty() || starts.firstKey() >= needed - kept) {
           break;
         }
-        // Nobody finds it from now on; who reads it will see that it is another one.
+        // New readers no longer find the segment, and current ones detect its reuse.
         number = starts.pollFirstEntry().getKey();
       }
       pool.recycle(WalFormat.fileName(number));
       released = true;
     }
     if (released && !room && retainBytes > 0) {
-      pool.shrink(); // recycled files take as much of the disk as those that were kept
+      pool.shrink(); // spare files use as much space as retained segments
     }
     return released;
   }
 
-  /** The segment that has a batch, or will have it. Empty when it was given up. */
+  /** Returns the segment that holds or will hold a batch; empty if it was released. */
   synchronized OptionalLong holding(long sequence) {
     long found = -1;
     for (Map.Entry<Long, Long> segment : starts.entrySet()) {
@@ -72,13 +73,13 @@ public final class WalSegments {
     return found < 0 ? OptionalLong.empty() : OptionalLong.of(found);
   }
 
-  /** The segment behind another one. */
+  /** Returns the next segment, if any. */
   synchronized OptionalLong after(long number) {
     Long next = starts.higherKey(number);
     return next == null ? OptionalLong.empty() : OptionalLong.of(next);
   }
 
-  /** Whether a segment was not given up. */
+  /** Whether a segment is still registered. */
   synchronized boolean has(long number) {
     return starts.containsKey(number);
   }

@@ -10,11 +10,11 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the log behind its writer, batch by batch, from the segments alone: what it holds in memory
- * is a piece of one segment, or one frame where that is larger. For one thread.
+ * Reads batches from the segment files while the log is being written. Buffers one chunk, or one
+ * frame if that is larger. Not thread-safe.
  *
- * <p>Segments are not kept for it. One that is given up while it is read becomes another one, with
- * another salt, so that nothing in it verifies any more: then the reader is told.
+ * <p>The reader does not pin segments. If its segment is recycled, the new salt invalidates the
+ * frames and the read fails with {@link GoneException}.
  */
 public final class WalTail implements Closeable {
 
@@ -28,15 +28,15 @@ public final class WalTail implements Closeable {
   private long salt;
   private long offset; // of the next frame
   private ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
-  private long pieceAt; // where in the segment the piece is from
+  private long pieceAt; // the buffer's offset in the segment
   private WalFormat.@Nullable FrameHeader frame;
-  private int batch; // number of the next one within the frame
-  private int batchAt; // and where it is in the piece
+  private int batch; // index of the next batch in the frame
+  private int batchAt; // its offset in the buffer
   private final Operations operations = new Operations();
   private int operationsAt;
   private int operationCount;
 
-  /** What was to be read next is not in the log any more. */
+  /** Signals that the requested batch is no longer in the log. */
   public static final class GoneException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -45,9 +45,7 @@ public final class WalTail implements Closeable {
     }
   }
 
-  /**
-   * @param from the first batch to be read
-   */
+  /** Creates a reader that starts at sequence number {@code from}. */
   public WalTail(Disk disk, WalSegments segments, long from) {
     this.disk = disk;
     this.segments = segments;
@@ -55,11 +53,11 @@ public final class WalTail implements Closeable {
   }
 
   /**
-   * Moves to the next batch.
+   * Advances to the next batch.
    *
-   * @param limit the last one that may be read; all up to it are written
-   * @return whether there is one up to the limit
-   * @throws GoneException when it is not in the log any more
+   * @param limit the highest readable sequence number; all batches up to it must have been written
+   * @return false if the limit has been reached
+   * @throws GoneException if the batch is no longer in the log
    */
   public boolean next(long limit) throws IOException {
     if (next > limit) {
@@ -72,23 +70,26 @@ public final class WalTail implements Closeable {
     return true;
   }
 
-  /** Number of the batch. */
+  /** Returns the current batch's sequence number. */
   public long sequence() {
     return next - 1;
   }
 
-  /** Epoch of the batch. */
+  /** Returns the current batch's epoch. */
   public int epoch() {
     WalFormat.FrameHeader current = frame;
     return current == null ? 0 : current.epoch();
   }
 
-  /** The operations of the batch, declarations among them; valid until the next move. */
+  /**
+   * Returns the current batch's operations, including declarations; valid until the reader
+   * advances.
+   */
   public Operations operations() {
     return operations.over(piece.array(), operationsAt, operationCount);
   }
 
-  /** The batch that is read next. */
+  /** Returns the sequence number of the next batch. */
   public long position() {
     return next;
   }
@@ -120,7 +121,7 @@ public final class WalTail implements Closeable {
     return false;
   }
 
-  /** Moves to the next frame that has something to be read. */
+  /** Advances to the next frame, or to the next segment. */
   private void nextFrame() throws IOException {
     frame = null;
     if (file == null) {
@@ -151,7 +152,10 @@ public final class WalTail implements Closeable {
     offset += WalFormat.padded(found.length());
   }
 
-  /** The frame at the offset, in the piece or read anew: there may be more by now. */
+  /**
+   * Returns the frame at the current offset, or null. Rereads the file if the buffer lacks it,
+   * because the log may have grown.
+   */
   private WalFormat.@Nullable FrameHeader find() throws IOException {
     long within = offset - pieceAt;
     if (within >= 0 && within + WalFormat.FRAME_HEADER_BYTES <= piece.limit()) {

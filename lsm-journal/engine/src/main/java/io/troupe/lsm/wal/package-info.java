@@ -1,10 +1,10 @@
 /**
- * The write-ahead log: segments of frames, a frame for each group of batches. {@link
- * io.troupe.lsm.wal.WalFormat} draws the layout, {@link io.troupe.lsm.wal.Wal} writes, {@link
- * io.troupe.lsm.wal.WalReplay} reads after a start.
+ * The write-ahead log: segments with one frame per commit group. {@link
+ * io.troupe.lsm.wal.WalFormat} defines the layout, {@link io.troupe.lsm.wal.Wal} writes, and {@link
+ * io.troupe.lsm.wal.WalReplay} reads during recovery.
  *
- * <p>Invariants: nothing is written behind a frame that did not verify; sequence numbers have no
- * gaps; a segment is synced before the next one is written to.
+ * <p>Invariants: nothing is appended after an invalid frame; sequence numbers have no gaps; a
+ * segment is synced before the next one is written.
  */
 @NullMarked
 package io.troupe.lsm.wal;

@@ -19,7 +19,7 @@ class CompactionPickerTest {
 
   private static final int BOTTOM = Version.LEVELS - 1;
 
-  /** A merge of level 0 brings 400 bytes; the base has up to 2000. */
+  /** A level-0 compaction has 400 bytes, so the base level holds up to 2000. */
   private final CompactionPicker picker = new CompactionPicker(100, 100);
 
   private final Busy busy = new Busy();

@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * The picker over tables that are maps, with up to three compactions in progress that end in any
- * order, while memtables go on to come.
+ * Runs the picker on tables modelled as maps. Up to three concurrent compactions finish in random
+ * order while flushes continue.
  */
 class CompactionSimTest {
 
@@ -30,7 +30,7 @@ class CompactionSimTest {
   private static final int MEMTABLE_BYTES = 200;
   private static final int KEYS = 4_000;
 
-  /** Of each key, the newest sequence number; negative for a delete. */
+  /** Per table, the newest sequence number of each key; negative for a tombstone. */
   private final Map<Long, NavigableMap<Integer, Long>> tables = new HashMap<>();
 
   private final NavigableMap<Integer, Long> model = new TreeMap<>();
@@ -185,7 +185,7 @@ class CompactionSimTest {
         key(contents.lastKey()));
   }
 
-  /** As a reader does: the first level that has the key tells. */
+  /** Looks up a key as a reader would: the first level that contains it wins. */
   private long read(int key) {
     for (int level = 0; level < Version.LEVELS; level++) {
       for (TableMeta table : version.level(0, level)) {

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which levels are asked before a delete is dropped: all below, and none above. */
+/** Checks that exactly the lower levels are consulted before a tombstone is dropped. */
 class DeeperTest {
 
   private static final byte[] BEFORE = {1};
@@ -52,7 +52,7 @@ class DeeperTest {
     assertThat(deeper(Version.LEVELS - 1, 3, false).mayHave(KEY, 1)).isFalse();
   }
 
-  /** With one table, of one key. */
+  /** Creates a checker over a single table with a single key. */
   private static Deeper deeper(int level, int below, boolean has) {
     var table = new TableMeta(1, 0, 100, 1, 0, 1, 9, KEY, KEY);
     Version version =

@@ -36,7 +36,7 @@ class RateLimitTest {
     assertThat(pause).isBetween(SECOND / 10, SECOND / 5);
   }
 
-  /** How much a merge that pauses as it is told writes in a second. */
+  /** Returns the bytes that a throttled compaction writes in one second. */
   private long written(long backlog) {
     long bytes = 0;
     long end = now + SECOND;

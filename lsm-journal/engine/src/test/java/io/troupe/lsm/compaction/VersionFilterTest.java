@@ -27,8 +27,8 @@ class VersionFilterTest {
   private record Version(int key, long sequence, byte kind, byte[] value) {}
 
   /**
-   * Every snapshot, and who reads now, sees the same before and after, through what lies deeper;
-   * and of what is kept, somebody sees everything.
+   * Snapshots and current readers see the same data before and after filtering, lower levels
+   * included. Every retained version is visible to some reader.
    */
   @Property(tries = 3_000)
   void changesNothingThatAnyoneSees(@ForAll long seed) throws IOException {
@@ -108,7 +108,7 @@ class VersionFilterTest {
     return versions;
   }
 
-  /** What a reader is told, by going through all versions. */
+  /** Computes a reader's result by scanning all versions. */
   private static String read(
       List<Version> newer, List<Version> deep, RangeTombstones ranges, int key, long reader) {
     long sum = 0;
@@ -152,7 +152,6 @@ class VersionFilterTest {
     return new byte[] {(byte) key};
   }
 
-  /** Versions as a source yields them. */
   private static final class Listed implements EntryCursor {
     private final List<Version> versions;
     private int at = -1;

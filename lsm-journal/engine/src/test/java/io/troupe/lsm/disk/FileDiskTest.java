@@ -28,7 +28,7 @@ final class FileDiskTest {
     return Arena.ofAuto().allocate((long) count * PAGE, PAGE).asByteBuffer();
   }
 
-  /** The system has older bytes in its memory, and all but the first case are not aligned. */
+  /** The page cache holds older bytes. Only the first case is aligned. */
   @ParameterizedTest
   @CsvSource({"4096, 0, 8192", "4097, 0, 8192", "4096, 1, 8192", "4096, 0, 8191"})
   void whatIsWrittenThroughIsReadLikeAllElse(int offset, int inMemory, int length)

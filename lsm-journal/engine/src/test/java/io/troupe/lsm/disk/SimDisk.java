@@ -15,17 +15,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
 /**
- * A disk in memory that is as bad as a disk may be. When its power fails, every write that was not
- * synced is there, or not, or in part, by sectors of 512 bytes and in any order; each of the
- * directory's unsynced changes is there or not, whichever came first. Faults are by number of
- * operation: the power fails, or the operation fails. Seeded: the same calls meet the same fate.
+ * An in-memory disk with worst-case crash behaviour. After power loss, each 512-byte sector of an
+ * unsynced write, and each unsynced directory change, survives independently. Power loss and I/O
+ * errors are injected by operation number. Deterministic for a given seed.
  */
 public final class SimDisk implements Disk {
 
   private static final int SECTOR = 512;
   private static final int PARTS = 8;
 
-  /** Thrown by everything once the power is gone. */
+  /** Thrown by every operation after power loss. */
   public static final class PowerLoss extends IOException {
     PowerLoss() {
       super("the power is gone");
@@ -33,8 +32,7 @@ public final class SimDisk implements Disk {
   }
 
   /**
-   * Which syncs it does not carry out, though it says so: mutations that the crash test has to
-   * notice.
+   * Selects syncs that are acknowledged but skipped. The crash test must detect each such mutation.
    */
   public enum Sync {
     HONEST,
@@ -61,7 +59,7 @@ public final class SimDisk implements Disk {
     byte[] current = new byte[0];
     int size;
     int reserved;
-    long counted; // under the lock of its power
+    long counted; // guarded by the machine's lock
     byte[] durable = new byte[0];
     final List<Write> unsynced = new ArrayList<>();
     boolean truncated;
@@ -101,7 +99,7 @@ public final class SimDisk implements Disk {
   }
 
   private final Random random;
-  // Others of the machine look into it, to know how full the disk is.
+  // Concurrent, because the machine's other directories read it to compute disk usage.
   private final Map<String, Content> names = new ConcurrentSkipListMap<>();
   private final Map<String, Content> durableNames = new TreeMap<>();
   private final List<Change> unsyncedChanges = new ArrayList<>();
@@ -111,7 +109,7 @@ public final class SimDisk implements Disk {
   private boolean failLog;
   private boolean reserves = true;
 
-  /** What the directories of one machine share. */
+  /** The state shared by the directories of one machine. */
   private static final class Power {
     final List<SimDisk> directories = new CopyOnWriteArrayList<>();
     volatile long totalBytes;
@@ -133,43 +131,38 @@ public final class SimDisk implements Disk {
     power.directories.add(this);
   }
 
-  /**
-   * Another directory of the same machine: it loses power together with this one, and both fill the
-   * same disk.
-   */
+  /** Creates another directory that shares this one's power supply and capacity. */
   public synchronized SimDisk directory() {
     return new SimDisk(random.nextLong(), power).syncing(sync);
   }
 
-  /** Makes the disk as large as that from now on. */
+  /** Changes the capacity. */
   public void resize(long totalBytes) {
     power.totalBytes = totalBytes;
   }
 
-  /**
-   * The power fails within the operation (write, sync or change of the directory) of that number.
-   */
+  /** Injects power loss during the given operation (write, sync or directory change). */
   public synchronized SimDisk losePowerAt(long operation) {
     power.lossAt = operation;
     return this;
   }
 
   /**
-   * The operation of that number fails with an I/O error. A sync that fails forgets what it was to
-   * sync, as Linux does: the next one succeeds, and the bytes are in the page cache alone.
+   * Injects an I/O error into the given operation. As on Linux, a failed sync marks its pages
+   * clean: the next sync succeeds, but the data may exist only in the page cache.
    */
   public synchronized SimDisk failAt(long operation) {
     power.failAt = operation;
     return this;
   }
 
-  /** The next sync of a segment of the log fails, whatever other threads do with other files. */
+  /** Fails the next sync of a log segment, regardless of concurrent operations on other files. */
   public synchronized SimDisk failNextSyncOfTheLog() {
     failLog = true;
     return this;
   }
 
-  /** It cannot take room for what is not written yet. */
+  /** Simulates a file system without fallocate. */
   public synchronized SimDisk withoutReserving() {
     reserves = false;
     return this;
@@ -189,17 +182,18 @@ public final class SimDisk implements Disk {
     return power.gone;
   }
 
-  /** Whether an operation failed, and was not the last. */
+  /** Whether the injected I/O error has occurred. */
   public synchronized boolean hasFailed() {
     return power.operations > power.failAt;
   }
 
-  /** The disk as the next start finds it. */
+  /** Cuts the power and returns the disk's state after the reboot. */
   public synchronized SimDisk afterPowerLoss() {
     power.gone = true;
     var next = new SimDisk(random.nextLong(), power.totalBytes);
     Map<String, Content> found = new TreeMap<>(durableNames);
-    // Mostly all but a few, or only a few: of many changes a coin would never keep nearly all.
+    // Vary the survival probability: a fair coin would almost never keep or drop nearly all
+    // changes.
     int parts = 1 + random.nextInt(PARTS);
     int kept = random.nextInt(parts + 1);
     for (Change change : unsyncedChanges) {
@@ -214,7 +208,7 @@ public final class SimDisk implements Disk {
     return next;
   }
 
-  /** The disk as the next start finds it when only the process ended. */
+  /** Returns the disk's state after a process crash, with the page cache intact. */
   public synchronized SimDisk afterKill() {
     power.gone = true;
     var next = new SimDisk(random.nextLong(), power.totalBytes);
@@ -224,14 +218,14 @@ public final class SimDisk implements Disk {
     return next;
   }
 
-  /** Flips a bit of a file, behind everyone's back. */
+  /** Silently flips a bit of a file. */
   public synchronized void corrupt(String name, int offset) {
     Content content = content(name);
     content.current[offset] ^= 0x10;
     content.durable[offset] ^= 0x10;
   }
 
-  /** Whether a file with such a name has bytes that were not synced. */
+  /** Whether a file with the given name prefix has unsynced writes. */
   public synchronized boolean hasUnsynced(String prefix) {
     return names.entrySet().stream()
         .anyMatch(e -> e.getKey().startsWith(prefix) && !e.getValue().unsynced.isEmpty());
@@ -269,7 +263,8 @@ public final class SimDisk implements Disk {
     Content content = content(from);
     change(
         all -> {
-          all.values().removeIf(moved -> moved == content); // of whatever name: it has one
+          // drop the file's only name, whichever survived
+          all.values().removeIf(moved -> moved == content);
           all.put(to, content);
         });
   }
@@ -338,7 +333,7 @@ public final class SimDisk implements Disk {
       long sum = 0;
       for (SimDisk directory : power.directories) {
         for (Content content : directory.names.values()) {
-          if (content.counted != count) { // it may have several names
+          if (content.counted != count) { // count hard links once
             content.counted = count;
             sum += content.room();
           }
@@ -368,8 +363,8 @@ public final class SimDisk implements Disk {
   }
 
   /**
-   * Counts, and lets the fault of this number happen. The power fails after the operation took
-   * effect in the page cache, or before.
+   * Counts an operation and injects its fault, if any. Returns true on power loss; the caller
+   * decides whether the operation still reaches the page cache.
    */
   private boolean operation() throws IOException {
     alive();
@@ -384,7 +379,10 @@ public final class SimDisk implements Disk {
     return false;
   }
 
-  /** What the platters hold: the durable bytes, and of each unsynced write some sectors. */
+  /**
+   * Returns a file's contents after power loss: the durable bytes plus random sectors of unsynced
+   * writes.
+   */
   private Content survivor(Content content) {
     var survivor = new Content();
     byte[] bytes = content.durable.clone();
@@ -485,8 +483,8 @@ public final class SimDisk implements Disk {
     }
 
     /**
-     * What a sync could not write counts as written: it can be read until the power fails, and no
-     * later sync tries again.
+     * Marks the unsynced writes clean. They stay readable until power loss, but no later sync
+     * writes them.
      */
     private void giveUp() {
       content.durable = survivor(content).durable;

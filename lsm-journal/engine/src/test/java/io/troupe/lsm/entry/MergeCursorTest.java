@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class MergeCursorTest {
 
-  /** Each has blocks of the cache and a buffer, which nobody else would give back. */
+  /** Each open source holds cache blocks and a buffer, which would otherwise leak. */
   @Test
   void closesWhatIsOpenWhereOneCannotBeOpened() {
     List<Integer> closed = new ArrayList<>();

@@ -112,7 +112,10 @@ class SkipListTest {
     assertThat(cursor.next()).isFalse();
   }
 
-  /** Short ones, some of them a prefix of others; or equal in the first eight bytes and more. */
+  /**
+   * Returns a key of a given shape: short, often a prefix of others, or with a common prefix of
+   * over eight bytes.
+   */
   private static byte[] key(int number, int shape) {
     byte[] bytes = {(byte) (number >>> 8), (byte) number};
     if (shape == 0) {

@@ -114,7 +114,7 @@ class RangeTombstonesTest {
     return deletes;
   }
 
-  /** Neighbours have nothing between them; every other one is a prefix of the next. */
+  /** Returns ascending keys. Each odd key is the immediate successor of the even key before it. */
   private static byte[] key(int number) {
     byte high = (byte) (number / 2 * 7);
     return number % 2 == 0 ? new byte[] {high} : new byte[] {high, 0};

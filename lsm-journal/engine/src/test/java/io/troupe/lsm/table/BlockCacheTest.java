@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 class BlockCacheTest {
 
   /**
-   * Threads read blocks that say who they are, out of a cache that has room for a tenth of them,
-   * while one of them forgets whole tables. What is pinned, or was found to be still there after it
-   * was read, is never anybody else's.
+   * Threads read self-identifying blocks from a cache that holds a tenth of them, while one thread
+   * evicts whole tables. Neither a pinned read nor a validated optimistic read may see another
+   * block's data.
    */
   @Test
   void noReaderSeesTheMemoryOfOneBlockFilledWithAnother() throws Exception {
@@ -48,7 +48,7 @@ class BlockCacheTest {
     int hits = 0;
     List<Block> held = new ArrayList<>();
     for (int i = 0; i < 200_000; i++) {
-      // Some are asked for much more often than others.
+      // Skewed access distribution.
       int number = random.nextInt(1 + random.nextInt(400));
       long table = number % 5;
       long offset = number * 4096L;
@@ -126,7 +126,7 @@ class BlockCacheTest {
     assertThat(cache.allocate(1, 100, 4 << 10)).isNotNull();
   }
 
-  /** Who finds no memory for the cache reads without it. */
+  /** Without memory for the cache, reads proceed uncached. */
   @Test
   void refusesWhatThereIsNoMemoryFor() {
     var asked = new AtomicInteger();
@@ -175,9 +175,7 @@ class BlockCacheTest {
     }
   }
 
-  /**
-   * As filters are read: without a pin, and what was read counts only if the block is still there.
-   */
+  /** Reads the way filters are read: without a pin, validating afterwards. */
   private static void optimistic(Block block) {
     int number = (int) (block.offset / 4096);
     int seen = block.memory().get(ValueLayout.JAVA_INT_UNALIGNED, block.start());

@@ -48,7 +48,7 @@ class GuideTest {
     }
   }
 
-  /** Few bytes, of which some are zero, behind starts that many have in common. */
+  /** Returns a key from a small alphabet that includes zero, often with a long common prefix. */
   private static Version version(Random random) {
     byte[] key = new byte[random.nextInt(4) == 0 ? random.nextInt(4) : 8 + random.nextInt(20)];
     Arrays.fill(key, (byte) 7);

@@ -34,7 +34,7 @@ class OpenTablesTest {
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicInteger most = new AtomicInteger();
 
-  /** A thread holds the file that it reads, even when it is let go meanwhile; no more. */
+  /** Each thread may keep one evicted file open while reading it, but no more. */
   @Test
   void filesStayBoundedWhileManyThreadsRead() throws Exception {
     SimDisk disk = new SimDisk(1, 64 << 20);
@@ -63,7 +63,7 @@ class OpenTablesTest {
     assertThat(open.get()).isZero();
   }
 
-  /** Its disk is slow, or there is no memory for what it says about itself. */
+  /** An open may wait for a slow disk, or for memory for the table's metadata. */
   @Test
   void aTableThatIsOpenedHoldsNobodyUp() throws Exception {
     SimDisk disk = new SimDisk(1, 64 << 20);

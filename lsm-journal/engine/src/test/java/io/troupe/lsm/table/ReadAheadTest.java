@@ -12,7 +12,7 @@ class ReadAheadTest {
 
   private static final int BUFFERS = 4;
 
-  /** Writers would wait for memory that nobody uses. */
+  /** Otherwise writers would wait for memory held by idle buffers. */
   @Test
   void spareBuffersGoWhereMemoryIsShort() {
     var budget = new MemoryBudget(BUFFERS * ReadAhead.BUFFER_BYTES);

@@ -28,7 +28,7 @@ class TableTest {
 
   private record Entry(byte[] key, long sequence, byte kind, byte[] value) {}
 
-  /** Tables of all compressions and block sizes, read with caches from nothing to plenty. */
+  /** Covers all compressions and block sizes, with caches from empty to large. */
   @Property(tries = 150)
   void findsWhatWasWritten(@ForAll long seed, @ForAll Compression compression) throws IOException {
     var random = new Random(seed);
@@ -103,7 +103,7 @@ class TableTest {
         assertThat(cursor.next()).isEqualTo(from + 1 < entries.size());
       }
       if (i == 200) {
-        break; // indexOf makes more slow
+        break; // indexOf makes further iterations slow
       }
     }
     assertThat(blocks.bytes()).isLessThanOrEqualTo(1 << 20);
@@ -287,7 +287,9 @@ class TableTest {
     }
   }
 
-  /** Versions in order, of keys that are prefixes of others; empty values, and huge ones. */
+  /**
+   * Generates sorted entries, including keys that are prefixes of others and empty or huge values.
+   */
   private static List<Entry> entries(Random random) {
     List<Entry> entries = new ArrayList<>();
     int mostly = random.nextInt(200);

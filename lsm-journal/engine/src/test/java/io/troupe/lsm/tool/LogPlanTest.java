@@ -131,7 +131,7 @@ class LogPlanTest {
         .containsExactly(tuple(1L, 1L), tuple(1L, 2L), tuple(2L, 3L), tuple(2L, 4L));
   }
 
-  /** What a crash tore off must not fill in for frames that were lost after it. */
+  /** A discarded torn tail must not substitute for frames that were written and lost later. */
   @Test
   void aSegmentStartsWhereItSaysNotWhereItsFirstWholeFrameDoes() {
     LogPlan plan =
@@ -169,7 +169,7 @@ class LogPlanTest {
                 segment(2, frame(4, 1, 3, 4), frame(5, 0, 4, 4))),
             0);
 
-    assertThat(used(plan)).containsExactly(1L, 3L, 4L); // nor is a seal, which has none
+    assertThat(used(plan)).containsExactly(1L, 3L, 4L); // the empty seal frame is skipped too
     assertThat(plan.end()).isEqualTo(4);
   }
 

@@ -12,13 +12,13 @@ public final class RepairRun {
 
   private RepairRun() {}
 
-  /** Repairs; what is replaced goes to other directories of the same machine. */
+  /** Repairs a disk, with the quarantine in other directories of the same simulated machine. */
   public static RepairReport run(SimDisk disk, boolean dryRun, Map<Integer, String> names)
       throws IOException {
     return Repair.run(disk, dryRun, names, disk::directory);
   }
 
-  /** As {@link #run}; fills a list with those directories. */
+  /** Repairs a disk and adds the quarantine directories to a list. */
   public static RepairReport run(
       SimDisk disk, List<SimDisk> quarantines, Map<Integer, String> names) throws IOException {
     return Repair.run(
@@ -31,12 +31,12 @@ public final class RepairRun {
         });
   }
 
-  /** What a repaired store says that it has lost, as {@link Store#losses} tells it. */
+  /** Returns the descriptions of the losses that {@link Store#losses} would report. */
   public static List<String> remembered(SimDisk disk) throws IOException {
     return Losses.load(disk).of("").stream().map(Loss::what).toList();
   }
 
-  /** What a verification finds broken. */
+  /** Verifies a disk and returns the errors. */
   public static List<Finding> broken(SimDisk disk) throws IOException {
     List<Finding> found = new ArrayList<>();
     Verify.run(disk, found::add);

@@ -51,7 +51,7 @@ class ManifestTest {
             });
   }
 
-  /** Whichever changes of the directory the file system had written by then, in whatever order. */
+  /** Any subset of the unsynced directory changes may survive. */
   @Test
   void oneManifestIsTheCurrentOneWhereverThePowerFails() throws IOException {
     write();
@@ -74,7 +74,7 @@ class ManifestTest {
     }
   }
 
-  /** Three edits; returns where the second and the third start. */
+  /** Writes three edits and returns the offsets of the second and third. */
   private int[] write() throws IOException {
     var table = new TableMeta(6, 0, 100, 10, 3, 11, 17, new byte[] {1, 2}, new byte[4096]);
     var first = Version.empty().asEdit();

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Logs of which every byte verifies, or is zero, and that lack something in the middle all the
- * same: they are refused, with the place from which on it is gone.
+ * Tests logs that have a gap although every byte is valid or zero. Replay must reject them and
+ * report where the gap starts.
  */
 class LogHoleTest {
 
@@ -32,7 +32,7 @@ class LogHoleTest {
   private final SimDisk disk = new SimDisk(1, 1L << 30);
   private long flushed;
 
-  /** Three segments and a half, synced where one ends. */
+  /** Writes three and a half segments, synced at each segment's end. */
   @BeforeEach
   void write() throws IOException {
     try (var pool = new SegmentPool(disk, SEGMENT_BYTES, 1);
@@ -135,7 +135,7 @@ class LogHoleTest {
             });
   }
 
-  /** What comes behind moves up. */
+  /** Removes a frame and shifts the later ones forward. */
   private void cutOut(long segment, int frame) throws IOException {
     byte[] bytes = disk.bytes(WalFormat.fileName(segment));
     put(segment, frame, Arrays.copyOfRange(bytes, frame + FRAME_BYTES, bytes.length));

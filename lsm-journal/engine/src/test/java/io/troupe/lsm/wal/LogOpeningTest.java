@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Logs that are larger than what is read of them at a time, and segments that are used again. */
+/** Tests the replay of logs larger than the read window, and segment reuse. */
 class LogOpeningTest {
 
   private static final int SEGMENT_BYTES = 8 << 20;
@@ -74,7 +74,7 @@ class LogOpeningTest {
         append(wal, i, true);
       }
     }
-    // All but the last frame become zeros: only that one tells.
+    // Zero all frames except the last, which alone proves the loss.
     int frame = WalFormat.padded(48 + 4 + Operations.OVERHEAD_BYTES + 1 + VALUE_BYTES);
     try (DiskFile file = disk.open(WalFormat.fileName(1))) {
       file.write(WalFormat.SEGMENT_HEADER_BYTES, ByteBuffer.allocateDirect(11 * frame));

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** Which segments a log has by how often it is synced. */
+/** Tests how the sync frequency selects zero-filled or fallocated segments. */
 class LogTrafficTest {
 
   private static final int SEGMENT_BYTES = 1 << 20;
@@ -130,7 +130,7 @@ class LogTrafficTest {
       assertThatThrownBy(pool::take).isInstanceOf(NoSpaceException.class);
       assertThat(small.list()).hasSize(2);
 
-      // What was taken is there, whatever else fills the disk.
+      // Preallocated space stays writable on a full disk.
       second.file().write(SEGMENT_BYTES - 4096, ByteBuffer.allocateDirect(4096));
       first.file().close();
       second.file().close();

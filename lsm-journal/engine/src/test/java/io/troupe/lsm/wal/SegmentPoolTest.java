@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the pool leaves on the disk. */
+/** Tests which files the segment pool leaves on disk. */
 final class SegmentPoolTest {
 
   private static final int SEGMENT_BYTES = 64 << 10;
@@ -28,11 +28,11 @@ final class SegmentPoolTest {
       pool.take().file().close();
       pool.take().file().close();
       pool.recycle(WalFormat.fileName(1));
-      pool.prepare(); // out of the one that was recycled
+      pool.prepare(); // uses the recycled file
       pool.take().file().close();
       pool.recycle(WalFormat.fileName(2));
       pool.prepare();
-      disk.create("spare-99.tmp").close(); // of somebody else
+      disk.create("spare-99.tmp").close(); // not owned by this pool
 
       pool.giveBack();
     }
@@ -54,7 +54,7 @@ final class SegmentPoolTest {
                 .toCompletableFuture()
                 .join();
       }
-      // Each start takes one: none was left behind it. Older ones are there until they are flushed.
+      // Each start uses one new segment and leaves no later one. Older ones remain until flushed.
       List<Long> segments = WalReplay.segments(disk);
       assertThat(segments.getLast()).isEqualTo(round);
       assertThat(disk.list()).noneMatch(name -> name.endsWith(SegmentPool.TEMPORARY));

@@ -11,10 +11,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies committed entries to the group's ranges, in order, several in a batch, each batch with
- * the place it leads to: after a crash it goes on from there, and each entry counts once. Not
- * synced, since the entries are on disk; and not refused by a disk that is nearly full, since what
- * frees room may come behind them.
+ * Applies committed entries to the group's ranges, in order and several per batch. Each batch
+ * includes the resulting log position, so each entry is applied exactly once across crashes.
+ * Batches are not synced, since the entries are on disk. They may use the store's reserve, since
+ * entries that free space may follow.
  */
 final class Applier {
 
@@ -56,18 +56,18 @@ final class Applier {
     this.progressed = progressed;
   }
 
-  /** What the ranges are the state of. */
+  /** The log position that the ranges reflect. */
   StateAt applied() {
     return applied;
   }
 
-  /** Entries up to an index are committed. */
+  /** Advances the commit index. */
   void commit(long index) {
     committed = Math.max(committed, index);
     step();
   }
 
-  /** Stops; runs something as soon as nothing is under way. */
+  /** Pauses, and runs the callback once no read or write is in flight. */
   void pause(Runnable then) {
     paused = true;
     whenIdle = then;
@@ -80,7 +80,7 @@ final class Applier {
     step();
   }
 
-  /** The ranges were replaced. */
+  /** Records that a snapshot has replaced the ranges. */
   void installed(StateAt at) {
     applied = at;
     committed = Math.max(committed, at.index());
@@ -150,7 +150,10 @@ final class Applier {
     }
   }
 
-  /** Adds entries to a batch; returns how many, less than all when one needs a batch of its own. */
+  /**
+   * Adds entries to a batch and returns their number, stopping at an entry that needs a separate
+   * batch.
+   */
   private int fold(WriteBatch batch, List<LogEntry> entries) {
     for (int i = 0; i < entries.size(); i++) {
       if (entries.get(i).content() instanceof LogEntry.Batch(byte[] bytes)) {
@@ -160,7 +163,8 @@ final class Applier {
           if (i == 0) {
             throw e;
           }
-          return i; // adds to what an entry before it in the batch made something else of
+          // the entry adds to a key that an earlier entry in this batch changed incompatibly
+          return i;
         }
       }
     }

@@ -22,7 +22,7 @@ final class ChunkFormat {
 
   private ChunkFormat() {}
 
-  /** What the entry under a cursor takes in a chunk. */
+  /** The encoded size of the entry at the cursor. */
   static long bytes(Cursor cursor) {
     return OVERHEAD_BYTES + cursor.keySegment().byteSize() + cursor.valueSegment().byteSize();
   }
@@ -38,15 +38,15 @@ final class ChunkFormat {
       out.write(key);
       out.write(value);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // of an array: there is none
+      throw new UncheckedIOException(e); // cannot happen with a byte array
     }
   }
 
   /**
-   * Puts what a chunk holds.
+   * Adds a chunk's keys and values to a batch.
    *
-   * @param indices of the ranges, in their order
-   * @throws MalformedException when it is no chunk of these ranges
+   * @param indices the index of each range, in order
+   * @throws MalformedException if the chunk is invalid for these ranges
    */
   static void decode(byte[] chunk, GroupRanges ranges, List<Index> indices, WriteBatch batch) {
     var scan = new Scan("chunk", chunk);

@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits one batch at a time. What the store refuses because it is full or busy is offered again,
- * before anything else; whatever else goes wrong ends the member.
+ * Commits one batch at a time. A batch that a full or busy store refuses is retried before any
+ * other. Any other error stops the member.
  */
 final class CommitLane {
 
@@ -31,9 +31,9 @@ final class CommitLane {
   }
 
   /**
-   * A lane that is idle.
+   * Creates an idle committer.
    *
-   * @param mayUseReserve whether a disk that is nearly full is to take what needs room all the same
+   * @param mayUseReserve whether batches that need space may use the reserve of a nearly full store
    */
   CommitLane(GroupStore store, MemberThread thread, BooleanSupplier mayUseReserve) {
     this.store = store;
@@ -45,22 +45,24 @@ final class CommitLane {
     return !underWay && refused == null;
   }
 
-  /** How often the batch under way was refused for want of room. */
+  /** How often the current batch was refused for lack of space. */
   int refusals() {
     return refusals;
   }
 
-  /** Done when the store has answered what it was given last, whatever it said. */
+  /** Completes when the last submitted batch has succeeded or failed. */
   CompletableFuture<?> answered() {
     return last.handle((sequence, error) -> sequence).toCompletableFuture();
   }
 
-  /** Offers the batch under way no more, if it is refused again. */
+  /** Drops the current batch instead of retrying if it is refused again. */
   void giveUp() {
     givenUp = true;
   }
 
-  /** Commits, then runs something on the member's thread. The lane has to be idle. */
+  /**
+   * Commits a batch and then runs the callback on the member's thread. The committer must be idle.
+   */
   void commit(WriteBatch batch, Durability durability, Runnable then) {
     if (!isIdle()) {
       throw new IllegalStateException("one batch at a time");
@@ -70,7 +72,7 @@ final class CommitLane {
     commit(new Job(batch, durability, then));
   }
 
-  /** Offers again what was refused. */
+  /** Retries the refused batch, if any. */
   void onTick() {
     Job job = refused;
     if (job != null) {

@@ -5,14 +5,17 @@ import io.troupe.lsm.replicated.LogEntry;
 import io.troupe.lsm.replicated.LogInput;
 import io.troupe.lsm.replicated.ReplicatedLog;
 
-/** What a member keeps of its log in memory: the newest entries, sizes, and what it is sending. */
+/**
+ * Keeps a member's in-memory log state in step with the log: cached entries, sizes and pending
+ * sends.
+ */
 final class Copies {
   private final ReplicatedLog core;
   private final Recent recent;
   private final LogSizes sizes;
   private final Shipper shipper;
   private final Proposals proposals;
-  private long last; // where the log ends, with what is on its way to the disk
+  private long last; // includes entries that are not yet on disk
 
   Copies(
       ReplicatedLog core,
@@ -29,7 +32,9 @@ final class Copies {
     this.last = last;
   }
 
-  /** To be told before the log is: it changes with it. */
+  /**
+   * Must be called before the log processes the input, because it needs the log's previous state.
+   */
   void before(LogInput input) {
     switch (input) {
       case LogInput.SnapshotInstalled installed -> {
@@ -44,7 +49,7 @@ final class Copies {
     }
   }
 
-  /** The log has taken entries. */
+  /** Records entries that the log has appended. */
   void taken(LogEffect.PersistEntries effect) {
     if (effect.cutFrom() <= last) {
       cut(effect.cutFrom());

@@ -5,7 +5,7 @@ import io.troupe.lsm.replicated.LogMessage;
 import io.troupe.lsm.replicated.Position;
 import java.util.List;
 
-/** Looks at entries of another member before the log takes them: it does not look into them. */
+/** Validates a peer's entries before they enter the log, which treats their content as opaque. */
 final class EntryCheck {
 
   private final GroupRanges ranges;
@@ -15,9 +15,9 @@ final class EntryCheck {
   }
 
   /**
-   * Whether a message could be one of a member of this group.
+   * Checks that a member of this group could have sent the message.
    *
-   * @throws MalformedException when it could not
+   * @throws MalformedException if the message is invalid
    */
   void check(LogMessage message) {
     switch (message) {

@@ -12,19 +12,19 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * An entry as the value of its index.
+ * The stored format of a log entry, whose key holds its index.
  *
  * <pre>
  *   0           8         9
  *   | epoch u64 | kind u8 | content |
  * </pre>
  *
- * <p>The content of a batch is what was proposed, of a membership as in {@link StateFormat}, of a
- * barrier nothing.
+ * <p>The content is the proposed bytes for a batch, as in {@link StateFormat} for a membership, and
+ * empty for a barrier.
  */
 final class EntryFormat {
 
-  /** What an entry takes besides its content, in the log and about that in a message. */
+  /** Per-entry overhead in the log, and approximately in a message. */
   static final int OVERHEAD_BYTES = 32;
 
   private static final int BATCH = 1;
@@ -78,7 +78,10 @@ final class EntryFormat {
     return new LogEntry(epoch, index, content);
   }
 
-  /** An entry without its content, unless that is a membership: enough for an outline. */
+  /**
+   * Decodes an entry without its batch content, which is enough for an {@link
+   * io.troupe.lsm.replicated.Outline}.
+   */
   static LogEntry outlined(long index, MemorySegment value) {
     boolean batch = value.byteSize() > Long.BYTES && value.get(JAVA_BYTE, Long.BYTES) == BATCH;
     return batch

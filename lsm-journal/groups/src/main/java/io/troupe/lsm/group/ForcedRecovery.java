@@ -17,10 +17,9 @@ import java.util.function.Consumer;
  * old membership. Blocks.
  */
 public final class ForcedRecovery {
-  // The lost members may have gone on without this one. Each gap exceeds how far they can have got,
-  // so that whoever remembers their numbers accepts the new ones. In particular, a learner whose
-  // log
-  // is longer than the survivor's gets a snapshot.
+  // The lost members may have continued without this one. Each gap exceeds their possible progress,
+  // so that nodes that remember their numbers accept the new ones. In particular, a learner whose
+  // log is longer than the survivor's gets a snapshot.
   private static final long EPOCH_GAP = 1L << 24;
   private static final long INDEX_GAP = 1L << 40;
   private static final int VIEW_GAP = 1 << 16;

@@ -1,9 +1,9 @@
 package io.troupe.lsm.group;
 
 /**
- * Names a group among those of a store.
+ * Identifies a replication group within a store.
  *
- * @param value from 0 on
+ * @param value a non-negative number
  */
 public record GroupId(long value) {
 

@@ -20,22 +20,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member of a group: carries out what its {@link ReplicatedLog} wants. All methods are to be
- * called on one thread, the one that {@code self} runs tasks on; none blocks.
+ * One member of a replication group, which executes the effects of its {@link ReplicatedLog}. All
+ * methods must be called on the thread of the executor {@code self}, and none blocks.
  *
- * <p>Inputs are messages, ticks, the lease and proposals. What the disk has done comes back by way
- * of {@code self}. Bounded are proposals, entries that wait for the disk (those of others are lost
- * beyond, and come again), the cache of entries, shipments to a member, chunks on their way, and
- * snapshots that are sent at a time.
+ * <p>Inputs are messages, ticks, lease changes and proposals. Disk completions return through
+ * {@code self}. There are limits on proposals, unwritten entries (a peer's excess entries are
+ * dropped and retransmitted), the entry cache, sends per member, chunks in flight and concurrent
+ * snapshots.
  *
- * <p>When the store fails, or something does not fit together, the member ends: {@link
- * Outlet#failed} says why. A store that is full or busy only makes it wait.
+ * <p>A store failure or an inconsistency stops the member, and {@link Outlet#failed} reports the
+ * cause. A full or busy store only makes the member wait.
  */
 public final class GroupMember implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
 
-  /** A member that lacks no more entries than that is as good as complete. */
+  /** A member that lags by at most this many entries counts as caught up. */
   public static final int ON_ITS_WAY = 64;
 
   private final GroupSettings settings;
@@ -66,12 +66,12 @@ public final class GroupMember implements AutoCloseable {
   private boolean working;
 
   /**
-   * A member that takes part from now on.
+   * Creates a member that participates immediately.
    *
-   * @param self runs what it is given on the member's thread, later, in order
-   * @param reader may block; runs what it is given on any thread, and never refuses
-   * @param nanoClock never goes back
-   * @param transferIds never the same twice, not after a restart either
+   * @param self runs tasks on the member's thread, asynchronously and in order
+   * @param reader runs blocking tasks on any thread, and never rejects one
+   * @param nanoClock a monotonic clock
+   * @param transferIds supplies ids that are unique even across restarts
    */
   public GroupMember(
       GroupStart start,
@@ -139,9 +139,9 @@ public final class GroupMember implements AutoCloseable {
     this.trim = new LogTrim(log, sizes, core, sender, trimLane, this::input);
   }
 
-  // ---- what comes in
+  // ---- inputs
 
-  /** A message of another member arrived. */
+  /** Handles a message from another member. */
   public void received(MemberId from, GroupMessage message) {
     guarded(
         () -> {
@@ -165,7 +165,7 @@ public final class GroupMember implements AutoCloseable {
         });
   }
 
-  /** Time went on; to be called at least at each {@code retryNanos} of the settings of the log. */
+  /** Advances time. Must be called at least once per retry interval of the log. */
   public void tick() {
     guarded(
         () -> {
@@ -181,39 +181,40 @@ public final class GroupMember implements AutoCloseable {
         });
   }
 
-  /** This member holds the lease of the group: it is to serve. */
+  /** Reports that this member holds the group's lease and should become master. */
   public void leaseGained() {
     leaseHeld = true;
     guarded(() -> input(new LogInput.LeaseGained()));
   }
 
-  /** It does not any more. */
+  /** Reports that this member no longer holds the lease. */
   public void leaseLost() {
     leaseHeld = false;
     guarded(() -> input(new LogInput.LeaseLost()));
   }
 
   /**
-   * Nobody can get the lease, as far as is known here: finds out what is committed, unless there is
-   * a master. Ended by {@link #leaseLost}.
+   * Determines what is committed without a lease, unless a master exists. Used when no member seems
+   * able to acquire the lease. Cancelled by {@link #leaseLost}.
    */
   public void find() {
     guarded(() -> input(new LogInput.Find()));
   }
 
   /**
-   * A member without a vote gets the log, or not any more; a member that does not serve forgets.
+   * Starts or stops replicating to a non-voting member. Only a serving member remembers its
+   * learners.
    */
   public void learner(MemberId member, boolean wanted) {
     guarded(() -> input(new LogInput.Learner(member, wanted)));
   }
 
-  /** Another member is to serve, if one can: this one cannot read all of its state. */
+  /** Hands over to another member if possible, because this one cannot read all of its state. */
   public void handOver() {
     guarded(() -> input(new LogInput.HandOver()));
   }
 
-  /** Takes no more proposals, and hands the lease over when that voter has everything. */
+  /** Stops accepting proposals, and hands the lease to the given voter once it has caught up. */
   public void transfer(MemberId to) {
     guarded(() -> input(new LogInput.Transfer(to)));
   }
@@ -221,11 +222,11 @@ public final class GroupMember implements AutoCloseable {
   /**
    * Replicates a batch of changes to the group's ranges.
    *
-   * @return completed with the index of its entry, on the member's thread, when a majority has it
-   *     on disk and it is applied here: whoever proposed it reads it. Fails with a {@link
+   * @return completes with the entry's index, on the member's thread, once the entry is durable on
+   *     a majority and applied locally, so the proposer reads its own write; fails with a {@link
    *     ProposalException}
-   * @throws IllegalArgumentException when the batch expects something, or names keys that the group
-   *     does not own
+   * @throws IllegalArgumentException if the batch is conditional or has keys that the group does
+   *     not own
    */
   public CompletionStage<Long> propose(WriteBatch batch) {
     byte[] bytes = PortableBatch.encode(batch, settings.ranges());
@@ -241,12 +242,14 @@ public final class GroupMember implements AutoCloseable {
     return propose(new LogEntry.Batch(bytes), bytes.length);
   }
 
-  /** Proposes who votes from now on; one voter more or less at a time. As {@link #propose}. */
+  /**
+   * Proposes a membership that adds or removes at most one voter. Completes like {@link #propose}.
+   */
   public CompletionStage<Long> changeMembership(Membership membership) {
     return propose(new LogEntry.Members(membership), EntryFormat.OVERHEAD_BYTES);
   }
 
-  /** Ends the member; what it has under way on the disk may still happen. */
+  /** Stops the member. Writes in flight may still reach the disk. */
   @Override
   public void close() {
     if (!thread.hasEnded()) {
@@ -255,15 +258,15 @@ public final class GroupMember implements AutoCloseable {
   }
 
   /**
-   * Of a member that has ended: done when nothing of it is under way on the disk any more. Whoever
-   * loads its log before may miss entries that appear there later.
+   * Completes when a stopped member has no writes in flight. Loading its log earlier may miss
+   * entries.
    */
   public CompletableFuture<Void> written() {
     return CompletableFuture.allOf(
         persistLane.answered(), applyLane.answered(), trimLane.answered(), stagingLane.answered());
   }
 
-  // ---- what it is
+  // ---- status
 
   /**
    * Whether its state has everything that was ever committed, so that reads are current as long as
@@ -273,7 +276,7 @@ public final class GroupMember implements AutoCloseable {
     return service.isServing();
   }
 
-  /** Whose entries it takes, as far as it knows. */
+  /** The current master, as far as this member knows. */
   public Optional<MemberId> masterHint() {
     return core.masterHint();
   }
@@ -287,22 +290,21 @@ public final class GroupMember implements AutoCloseable {
     return core.newestView();
   }
 
-  /** The newest membership that can never be another any more, as far as it knows. */
+  /** The newest membership that this member knows to be committed. */
   public Membership committedMembership() {
     return core.membershipAt(core.committed());
   }
 
-  /** Where its log ends. */
   public long last() {
     return core.last().index();
   }
 
-  /** Entries up to here are committed, as far as it knows. */
+  /** The commit index known to this member. */
   public long committed() {
     return core.committed();
   }
 
-  /** Entries up to here are in the group's ranges. */
+  /** The index of the last entry applied to the group's ranges. */
   public long applied() {
     return applier.applied().index();
   }
@@ -312,42 +314,47 @@ public final class GroupMember implements AutoCloseable {
     return proposals.count();
   }
 
-  /** How far another member has the log; empty when this one is not master or does not feed it. */
+  /**
+   * The index up to which a member's log matches; empty unless this member is master and replicates
+   * to it.
+   */
   public Optional<Long> match(MemberId member) {
     return core.match(member);
   }
 
-  /** Whether somebody was heard a moment ago who leads. */
+  /** Whether a message from a master arrived recently. */
   public boolean hearsMaster() {
     return core.hearsMaster();
   }
 
-  /** Whether its disk has not answered for some time, so that another one is to be master. */
+  /** Whether the disk has been unresponsive for so long that another member should be master. */
   public boolean isStuck() {
     return core.isStuck();
   }
 
-  /** Whether what needs room can be proposed: a majority has to have some, and this member. */
+  /**
+   * Whether proposals that need space are accepted, which requires space here and on a majority.
+   */
   public boolean hasRoom() {
     return store.hasRoom() && core.othersHaveRoom();
   }
 
-  /** Whether another member, which has room, is about to serve instead of this one. */
+  /** Whether this member is full and about to hand over to one that has space. */
   public boolean handsOverForRoom() {
     return !store.hasRoom() && core.handsOverForRoom();
   }
 
-  /** Whether it is about to serve, and still finds out what is committed. */
+  /** Whether this member is becoming master and still determining what is committed. */
   public boolean isRecovering() {
     return core.isRecovering();
   }
 
-  /** Of a master: who could go on best without it. */
+  /** The member best suited to take over, if this member is master. */
   public Optional<MemberId> successor() {
     return core.successor();
   }
 
-  /** How far it is with what it has missed. */
+  /** How far this member has caught up. */
   public MemberProgress progress() {
     if (isServing()) {
       return new MemberProgress(true, 100);
@@ -367,7 +374,7 @@ public final class GroupMember implements AutoCloseable {
         : new MemberProgress(false, (int) (99 * applied() / committed));
   }
 
-  /** How far a snapshot has come that it gets; empty when it gets none. */
+  /** The progress of the incoming snapshot, if any. */
   public Optional<TransferProgress> transferProgress() {
     return receiver.progress();
   }
@@ -377,7 +384,7 @@ public final class GroupMember implements AutoCloseable {
     return settings.group() + " at " + settings.self() + ": " + core + ", applied to " + applied();
   }
 
-  // ---- inside
+  // ---- internals
 
   private void guarded(Runnable task) {
     if (!thread.hasEnded()) {
@@ -389,10 +396,11 @@ public final class GroupMember implements AutoCloseable {
     LogMessage message = received;
     boolean brings = message instanceof LogMessage.Append || message instanceof LogMessage.Fetched;
     if (brings && (installation.isEnding() || persist.bytes() > settings.unwrittenBytes())) {
-      return; // comes again
+      return; // will be retransmitted
     }
     if (brings && intake.refuses(message)) {
-      // It comes again, perhaps with what frees room. Its master has to know why.
+      // The entries will be retransmitted, perhaps with one that frees space. Report the reason to
+      // the master.
       if (!(message instanceof LogMessage.Append append) || !core.has(append.after())) {
         return;
       }
@@ -409,7 +417,10 @@ public final class GroupMember implements AutoCloseable {
     input(new LogInput.Received(from, message));
   }
 
-  /** A state that was begun has to be finished: until then the member has none. */
+  /**
+   * Whether a snapshot may use the store's reserve. A started installation must finish, since the
+   * member has no valid state until then.
+   */
   private boolean installsAnyway() {
     return installation.isActive() ? store.hasReserve() : intake.mayUseReserve();
   }
@@ -440,7 +451,7 @@ public final class GroupMember implements AutoCloseable {
     return CompletableFuture.failedFuture(new ProposalException(kind, why));
   }
 
-  /** Gives the log something, after what it is still at. */
+  /** Feeds an input to the log. Reentrant calls are queued. */
   private void input(LogInput input) {
     inputs.add(input);
     if (working) {
@@ -460,10 +471,10 @@ public final class GroupMember implements AutoCloseable {
     }
   }
 
-  /** The state was replaced. */
+  /** Handles the completion of a snapshot installation. */
   private void installed(LogInput input) {
-    // Who writes the log of an epoch has all that was committed before: whoever needed the state
-    // of another is master of an old one, and must not write behind what it just got.
+    // A current master has everything committed before its epoch. A master that needed a snapshot
+    // is therefore stale, and must not append after that snapshot.
     boolean wasMaster = core.masterHint().equals(Optional.of(settings.self()));
     if (wasMaster && input instanceof LogInput.SnapshotInstalled) {
       input(new LogInput.LeaseLost());

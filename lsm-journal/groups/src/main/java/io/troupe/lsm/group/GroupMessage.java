@@ -5,39 +5,39 @@ import io.troupe.lsm.replicated.Membership;
 import io.troupe.lsm.replicated.Position;
 
 /**
- * What members of a group send each other. Any of them may be lost, doubled, late or out of order.
- * None is larger than {@link GroupSettings#MAX_MESSAGE_BYTES} and a little.
+ * A message between members of a group. Messages may be lost, duplicated, delayed or reordered.
+ * Their size is at most {@link GroupSettings#MAX_MESSAGE_BYTES} plus a small overhead.
  */
 public sealed interface GroupMessage {
 
-  /** Of the log. */
+  /** Wraps a message of the log replication protocol. */
   record OfLog(LogMessage message) implements GroupMessage {}
 
   /**
-   * A snapshot could be sent: the receiver lacks entries that are dropped.
+   * Offers a snapshot to a member that needs entries that have been trimmed.
    *
-   * @param transfer names the transfer; never used again
-   * @param bytes of all keys and values
+   * @param transfer a unique transfer id
+   * @param bytes total size of the keys and values
    */
   record Offer(long transfer, Position position, Membership membership, long bytes)
       implements GroupMessage {}
 
   /**
-   * Asks for chunks.
+   * Requests snapshot chunks.
    *
-   * @param next the first one that the receiver lacks; those before it are on its disk
-   * @param again whether they are asked for because none came
+   * @param next the first missing chunk; earlier ones are on the receiver's disk
+   * @param again whether this is a retry because no chunk arrived
    */
   record Pull(long transfer, long next, boolean again) implements GroupMessage {}
 
   /**
    * A part of a snapshot.
    *
-   * @param number from 0 on
-   * @param last whether there are no more
+   * @param number zero-based sequence number
+   * @param last whether this is the final chunk
    */
   record Chunk(long transfer, long number, byte[] bytes, boolean last) implements GroupMessage {}
 
-  /** The sender of this does not know the transfer, or is done with it. */
+  /** Reports that the transfer is finished or unknown. */
   record Close(long transfer) implements GroupMessage {}
 }

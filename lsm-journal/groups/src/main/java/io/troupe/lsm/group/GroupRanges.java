@@ -5,7 +5,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** The keys that a group owns: those of no other group of the store, the same on every member. */
+/**
+ * The key ranges that a group owns. They are the same on every member, and disjoint from those of
+ * other groups in the store.
+ */
 public record GroupRanges(List<Owned> ranges) {
 
   /**
@@ -15,7 +18,7 @@ public record GroupRanges(List<Owned> ranges) {
    */
   public record Owned(String index, KeyRange range) {}
 
-  /** As many as a chunk of a snapshot can number. */
+  /** Limited by the 16-bit range number in snapshot chunks. */
   static final int MAX_RANGES = 0xffff;
 
   public GroupRanges {
@@ -40,7 +43,7 @@ public record GroupRanges(List<Owned> ranges) {
     return false;
   }
 
-  /** Whether all keys from one on, and in front of another, belong to the group. */
+  /** Whether all keys in [from, to) belong to the group. */
   boolean owns(String index, byte[] from, byte[] to) {
     for (Owned owned : ranges) {
       Optional<byte[]> end = owned.range().to();

@@ -4,17 +4,16 @@ import io.troupe.lsm.replicated.LogSettings;
 import io.troupe.lsm.replicated.MemberId;
 
 /**
- * A member of a group.
+ * The settings of one group member.
  *
- * @param log its {@code window} times {@link #MAX_CONTENT_BYTES} is what may be on its way to a
- *     member
- * @param limits how much of the log is kept for members that lag
- * @param proposals how many may be under way
- * @param proposalBytes how many bytes of them
- * @param cacheBytes of the newest entries, kept in memory
- * @param unwrittenBytes of entries that wait for the disk; entries of others are not taken beyond
- * @param messageBytes entries and chunks are put together to messages of this size, unless one
- *     alone is larger
+ * @param log its window times {@link #MAX_CONTENT_BYTES} bounds the bytes in flight to a member
+ * @param limits how much of the log is kept for lagging members
+ * @param proposals maximum number of pending proposals
+ * @param proposalBytes maximum total size of pending proposals
+ * @param cacheBytes size of the cache of recent entries
+ * @param unwrittenBytes size of unwritten entries above which entries from peers are dropped
+ * @param messageBytes maximum size of a message with entries or a chunk, unless a single item is
+ *     larger
  */
 public record GroupSettings(
     GroupId group,
@@ -29,17 +28,15 @@ public record GroupSettings(
     int messageBytes) {
 
   /**
-   * The largest proposal, and the largest key with its value in a snapshot. One message always
-   * suffices for it, so that nothing has to be cut in pieces.
+   * The maximum size of a proposal, and of a key plus value in a snapshot. It fits in one message,
+   * so nothing is fragmented.
    */
   public static final int MAX_CONTENT_BYTES = 1 << 20;
 
-  /**
-   * What a message holds at most, without what goes around it: whoever carries it has to have room.
-   */
+  /** The maximum message size without framing, which the transport must support. */
   public static final int MAX_MESSAGE_BYTES = MAX_CONTENT_BYTES + (8 << 10);
 
-  private static final int MESSAGE_BYTES = 128 << 10; // more at a time brings no more
+  private static final int MESSAGE_BYTES = 128 << 10; // larger messages gain nothing
 
   public GroupSettings {
     if (proposals < 1
@@ -52,7 +49,7 @@ public record GroupSettings(
     }
   }
 
-  /** As it suits a group of which there are many over a store. */
+  /** Returns defaults that suit many groups in one store. */
   public static GroupSettings of(GroupId group, MemberId self, GroupRanges ranges) {
     return new GroupSettings(
         group,

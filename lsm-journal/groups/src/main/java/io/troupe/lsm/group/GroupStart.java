@@ -10,12 +10,15 @@ import io.troupe.lsm.replicated.Position;
 import java.util.Map;
 import java.util.Optional;
 
-/** What a member does before it takes part, and may block for: not on an actor's thread. */
+/**
+ * Creates, loads and removes a group member's stored state. Methods block, so do not call them on
+ * an actor's thread.
+ */
 public final class GroupStart {
 
   /**
-   * Where a log begins whose group had a state before: a member that has nothing cannot go on from
-   * there with entries, and gets a snapshot.
+   * The base of a log that is added to existing state. An empty member cannot reach it with
+   * entries, and so gets a snapshot.
    */
   private static final Position ADOPTED = new Position(1, 1);
 
@@ -45,22 +48,22 @@ public final class GroupStart {
   }
 
   /**
-   * Makes a group known to a store, durably; does nothing when it is.
+   * Durably creates a group in a store, unless it exists.
    *
-   * @param first who voted when the group began, on every member and for ever the same: also on one
-   *     that joins later, which learns from the others who votes now
-   * @throws IllegalStateException when it was removed, and the removal is not finished
-   * @throws StoreException when the store cannot write it
+   * @param first the initial membership, always the same on every member; a member that joins later
+   *     learns the current one from its peers
+   * @throws IllegalStateException if a removal of the group is unfinished
+   * @throws StoreException if the write fails
    */
   public static void create(GroupStore store, GroupId group, Membership first) {
     new LogStore(store, group).create(first);
   }
 
   /**
-   * Makes a group known to the store whose ranges have its first state: what was kept without a log
-   * gets one. Does nothing when it is known. Epoch 1 is taken for the time before.
+   * Creates a group whose initial state is the unreplicated data already in its ranges, unless the
+   * group exists. Epoch 1 stands for the time before the log.
    *
-   * @param name that {@link #names} tells
+   * @param name the name that {@link #names} returns
    * @throws IllegalStateException as {@link #create}
    */
   public static void adopt(GroupStore store, GroupId group, String name, Membership first) {
@@ -74,14 +77,14 @@ public final class GroupStart {
   }
 
   /**
-   * Makes a group known to a store that joins it, which begins with nothing; does nothing when it
-   * is known. Finishes a removal that was interrupted. What the others have comes as a snapshot, or
-   * as entries where the log still begins with its first.
+   * Creates an empty member of an existing group, unless the store has one. Finishes an interrupted
+   * removal first. The member receives the state as a snapshot, or as entries if the log is still
+   * complete.
    *
    * @param ranges the keys that the group owns
-   * @param self a member that nobody has ever been: one that comes back to a group which it had
-   *     left has forgotten what it promised there
-   * @param known who votes, as far as is known; replaced by what the others tell
+   * @param self a member id that was never used, since a returning node has lost its earlier
+   *     promises
+   * @param known the voters as far as known, until peers report the membership
    */
   public static void join(
       GroupStore store,
@@ -106,14 +109,14 @@ public final class GroupStart {
         });
   }
 
-  /** Who this store's member is, where it has joined a group that there was. */
+  /** The local member's id, if it joined an existing group. */
   public static Optional<MemberId> member(GroupStore store, GroupId group) {
     try (Snapshot now = store.snapshot()) {
       return new LogStore(store, group).member(now);
     }
   }
 
-  /** Whether a store has anything of a group, also while that is being removed. */
+  /** Whether the store has any state of the group, even during its removal. */
   public static boolean exists(GroupStore store, GroupId group) {
     try (Snapshot now = store.snapshot()) {
       return new LogStore(store, group).exists(now);
@@ -132,8 +135,8 @@ public final class GroupStart {
   }
 
   /**
-   * The number of the newest membership in the log that a store has of a group, committed or not;
-   * -1 where it has none, or the group is being removed. One walk over the log.
+   * Scans the group's log for the number of the newest membership, committed or not. Returns -1 if
+   * the group is absent or being removed.
    */
   public static int newestView(GroupStore store, GroupId group) {
     var log = new LogStore(store, group);
@@ -144,21 +147,20 @@ public final class GroupStart {
     }
     Loaded loaded = log.load(new LogSizes(new LogLimits(1, 1)));
     int installing = loaded.installing().map(at -> at.membership().view()).orElse(0);
-    int first = loaded.outline().lastIndex() > 0 ? 1 : 0; // which is no entry
+    int first = loaded.outline().lastIndex() > 0 ? 1 : 0; // the initial membership has no entry
     return Math.max(Math.max(installing, first), loaded.outline().membership().view());
   }
 
-  /** The groups that a store has anything of, as far as they have a name. */
+  /** The named groups of which the store has any state. */
   public static Map<GroupId, String> names(GroupStore store) {
     return LogStore.names(store);
   }
 
   /**
-   * Finishes an installation that was interrupted, and reads what the log has: one walk over it.
+   * Finishes an interrupted snapshot installation, and scans the log.
    *
-   * @throws IllegalStateException when the group was not created in this store, or its removal has
-   *     begun
-   * @throws StoreException CORRUPT when its records do not fit together; others as the store says
+   * @throws IllegalStateException if the group was not created in this store or is being removed
+   * @throws StoreException CORRUPT if the records are inconsistent, or any error of the store
    */
   public static GroupStart load(GroupStore store, GroupSettings settings) {
     var log = new LogStore(store, settings.group());
@@ -176,7 +178,7 @@ public final class GroupStart {
       staged = !staging.isEmpty(now);
     }
     if (staged) {
-      var clear = new WriteBatch(); // of a transfer that nobody remembers
+      var clear = new WriteBatch(); // drop the chunks of an abandoned transfer
       staging.clear(clear);
       store.commitAndWait(clear, Durability.OS);
     }
@@ -184,19 +186,18 @@ public final class GroupStart {
   }
 
   /**
-   * Removes a group that has ended for good, with everything in its ranges; does nothing when it is
-   * not there. From the first thing on that this writes the group does not exist any more, so that
-   * nobody is served a half of it; what is left by a removal that was interrupted goes with the
-   * next call. Its member has to be closed. Works on a disk that is nearly full, too. Blocks.
+   * Removes a group and all data in its ranges, if it exists. The group ceases to exist with the
+   * first write, so partial state is never served, and the next call finishes an interrupted
+   * removal. The member must be closed. Works on a nearly full disk. Blocks.
    *
-   * @param ranges those that the group was created for
-   * @throws StoreException when the store cannot write
+   * @param ranges the ranges with which the group was created
+   * @throws StoreException if a write fails
    */
   public static void remove(GroupStore store, GroupId group, GroupRanges ranges) {
     var log = new LogStore(store, group);
     try (Snapshot now = store.snapshot()) {
       if (!log.exists(now)) {
-        return; // the ranges may be somebody else's by now
+        return; // the ranges may have another owner by now
       }
     }
     var mark = new WriteBatch().reclaiming();
@@ -220,7 +221,6 @@ public final class GroupStart {
     return store;
   }
 
-  /** Of the member that is to take part. */
   public GroupSettings settings() {
     return settings;
   }

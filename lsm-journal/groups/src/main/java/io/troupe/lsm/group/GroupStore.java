@@ -8,12 +8,12 @@ import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
 import java.util.concurrent.CompletionStage;
 
-/** What groups need of the store that they share: as in {@link Store}. */
+/** The subset of {@link Store} that replication groups use. */
 public interface GroupStore {
 
   Index index(String name);
 
-  /** Commits; batches in the order in which they were handed over. Never blocks. */
+  /** Commits batches in submission order. Never blocks. */
   CompletionStage<Long> commit(WriteBatch batch, Durability durability);
 
   /**
@@ -26,15 +26,18 @@ public interface GroupStore {
   /** Pins what is committed and visible. Never blocks. */
   Snapshot snapshot();
 
-  /** Whether batches that put something are taken. */
+  /** Whether the store accepts batches that need space. */
   boolean hasRoom();
 
-  /** Whether there is enough left, though no room, for what a group cannot go on without. */
+  /**
+   * Whether a nearly full store has enough reserve for the writes that a group needs to make
+   * progress.
+   */
   default boolean hasReserve() {
     return true;
   }
 
-  /** The store of a node. */
+  /** Adapts a node's store. */
   static GroupStore of(Store store) {
     return new GroupStore() {
       @Override
@@ -44,7 +47,8 @@ public interface GroupStore {
 
       @Override
       public CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
-        // What is applied is on disk as entries: whoever waits for it has waited for their sync.
+        // Commit inline: applied entries are already on disk, and the proposer has already waited
+        // for their sync.
         return durability == Durability.OS
             ? store.commitHere(batch)
             : store.commit(batch, durability);

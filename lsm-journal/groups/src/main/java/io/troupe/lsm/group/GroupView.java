@@ -13,11 +13,10 @@ public final class GroupView {
   }
 
   /**
-   * Up to which entry of its log the group's ranges are, as a reader shows them. Read both from one
-   * {@link io.troupe.lsm.Snapshot}, or the position first for a lower bound.
+   * Returns the index of the last applied entry, as the reader sees it. Read the position and the
+   * data from one {@link io.troupe.lsm.Snapshot}, or the position first for a lower bound.
    *
-   * @return empty where the ranges are no state: the group is not here, or its state is being
-   *     replaced
+   * @return empty if the group is absent or a snapshot is being installed
    */
   public OptionalLong position(Reader reader) {
     return log.applied(reader)

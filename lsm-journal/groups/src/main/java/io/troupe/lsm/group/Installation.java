@@ -10,10 +10,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces the group's ranges by what is staged. A durable mark comes first: from then on the
- * ranges are no state, and a member that ends in the middle finishes at its next start, before it
- * takes part ({@link #finish}). One synced batch at the end makes them the state at the new place
- * and takes the mark away.
+ * Replaces the group's ranges with a staged snapshot. A durable marker first invalidates the
+ * ranges; a member that stops midway finishes at its next start, before it participates ({@link
+ * #finish}). A final synced batch sets the new position and removes the marker.
  */
 final class Installation {
 
@@ -53,20 +52,23 @@ final class Installation {
     this.inputs = inputs;
   }
 
-  /** Whether the ranges may be no state. */
+  /** Whether the ranges may be invalid because of an installation. */
   boolean isActive() {
     return installing != null;
   }
 
-  /** Whether the log must not take entries of others: what becomes of it is decided. */
+  /**
+   * Whether the log must reject entries from peers, because it is already decided which entries to
+   * keep.
+   */
   boolean isEnding() {
     return ending;
   }
 
   /**
-   * Begins, as soon as nothing is being applied. The lane has to be idle.
+   * Starts the installation once no entry is being applied. The committer must be idle.
    *
-   * @param then told when it is over, one way or the other
+   * @param then runs when the installation has finished or been skipped
    */
   void begin(StateAt at, Runnable then) {
     installing = at;
@@ -75,7 +77,7 @@ final class Installation {
           if (core.isServing()
               || !core.wantsSnapshot(at.position())
               || at.index() <= applier.applied().index()) {
-            over(then); // the log got there by itself
+            over(then); // the log has caught up without the snapshot
             return;
           }
           var mark = new WriteBatch();
@@ -144,7 +146,7 @@ final class Installation {
             });
   }
 
-  /** Finishes what a member that ended in the middle left. Blocks. */
+  /** Finishes an interrupted installation. Blocks. */
   static void finish(
       GroupStore store, LogStore log, Staging staging, StateRanges ranges, Loaded loaded) {
     StateAt at = loaded.installing().orElseThrow();
@@ -157,7 +159,8 @@ final class Installation {
       try (Snapshot now = store.snapshot()) {
         batch = chunk(staging, ranges, now, number++);
       }
-      boolean affords = store.hasReserve(); // without a state the member could not even delete
+      // Use the reserve: without a valid state, the member could not even apply deletes.
+      boolean affords = store.hasReserve();
       batch.ifPresent(
           chunk -> store.commitAndWait(affords ? chunk.reclaiming() : chunk, Durability.OS));
     } while (batch.isPresent());

@@ -6,9 +6,9 @@ import io.troupe.lsm.replicated.ReplicatedLog;
 import java.util.List;
 
 /**
- * What a member takes of others where its disk is nearly full. Alone for its own good it takes
- * nothing that needs room. But the others may not get on without it, and then it spends a part of
- * the store's reserve on what it lacks, so that at least deletes are possible again.
+ * Decides which replicated data a member accepts when its disk is nearly full. Normally it accepts
+ * nothing that needs space. If the group cannot progress without the member, it uses part of the
+ * store's reserve to catch up, so that at least deletes work again.
  */
 final class Intake {
   private final GroupStore store;
@@ -19,11 +19,11 @@ final class Intake {
     this.core = core;
   }
 
-  /** Whether a message has entries that are not to be taken now. They come again. */
+  /** Whether the message's entries must be refused for now. They will be retransmitted. */
   boolean refuses(LogMessage message) {
     return switch (message) {
       case LogMessage.Append append -> !takes(append.entries(), core.isNeeded());
-      case LogMessage.Fetched fetched -> !takes(fetched.entries(), true); // it wants to serve
+      case LogMessage.Fetched fetched -> !takes(fetched.entries(), true); // it is becoming master
       default -> false;
     };
   }
@@ -39,8 +39,8 @@ final class Intake {
       grows |= more;
       frees |= !more;
     }
-    // What frees room, or lets another member serve, is taken with all that is in front of it: else
-    // nothing could ever free the disks of a group that became full together.
+    // Accept an entry that frees space or lets another member serve, with all entries before it.
+    // Otherwise a group whose disks filled up together could never free space.
     return !grows || (frees && needed) || ((frees || needed) && store.hasReserve());
   }
 

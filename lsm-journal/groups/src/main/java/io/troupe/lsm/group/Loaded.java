@@ -4,10 +4,10 @@ import io.troupe.lsm.replicated.Outline;
 import java.util.Optional;
 
 /**
- * What a member finds on its disk.
+ * The state that a member loads from disk at startup.
  *
- * @param promised the newest epoch that it promised; 0 if none
- * @param applied up to where the group's ranges have the entries
- * @param installing when present the ranges are no state yet: what is staged has to replace them
+ * @param promised the highest promised epoch, or 0
+ * @param applied the position that the group's ranges reflect
+ * @param installing if present, the ranges are invalid and the staged snapshot must replace them
  */
 record Loaded(Outline outline, long promised, StateAt applied, Optional<StateAt> installing) {}

@@ -1,8 +1,8 @@
 package io.troupe.lsm.group;
 
 /**
- * How much of the log is kept that is applied already: what is more is dropped, and who lags so far
- * behind gets a snapshot.
+ * Limits on the applied entries kept in the log. Older entries are trimmed, and a member that needs
+ * them gets a snapshot.
  */
 public record LogLimits(long entries, long bytes) {
 

@@ -3,12 +3,12 @@ package io.troupe.lsm.group;
 import java.util.ArrayDeque;
 
 /**
- * About how many entries and bytes the log has, in buckets of neighbouring entries: enough to say
- * up to where it may be dropped, without a number for each entry.
+ * Tracks the log's approximate entry count and size in buckets of consecutive entries, which
+ * suffices to choose a trim point.
  */
 final class LogSizes {
 
-  /** Of what may lie before the applied entry one bucket has about this part. */
+  /** The approximate number of buckets that make up the retention limit. */
   private static final int BUCKETS = 8;
 
   private static final class Bucket {
@@ -53,7 +53,7 @@ final class LogSizes {
       if (bucket.first >= from) {
         buckets.removeLast();
       } else {
-        // As if its entries were of one size.
+        // Assume that the bucket's entries have equal sizes.
         bucket.bytes = bucket.bytes * (from - bucket.first) / bucket.entries();
         bucket.last = from - 1;
       }
@@ -67,7 +67,7 @@ final class LogSizes {
     }
   }
 
-  /** Whether the log is larger than so many times the limits. */
+  /** Whether the log exceeds the given multiple of the limits. */
   boolean exceeds(int times) {
     long entries = 0;
     long bytes = 0;
@@ -79,10 +79,10 @@ final class LogSizes {
   }
 
   /**
-   * Up to where the log may be dropped now: nowhere (0) as long as what is applied is within the
-   * limits, and then so far that half of that stays, for members that lag a little.
+   * Returns the index up to which to trim, or 0 while the applied entries are within the limits.
+   * Trimming keeps half of the limits for slightly lagging members.
    *
-   * @param upTo what lies behind it is kept in any case
+   * @param upTo later entries are always kept
    */
   long droppable(long upTo) {
     long entries = 0;

@@ -23,8 +23,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A group's log and what is kept besides it, as records of the store. Fills batches and reads; who
- * commits them is not its business.
+ * Stores a group's log and its metadata. This class reads records and fills batches, which callers
+ * commit.
  *
  * <pre>
  * index group.log:   group u64, index u64 → entry ({@link EntryFormat})
@@ -32,14 +32,14 @@ import java.util.function.Consumer;
  *                    'r' → nothing: being removed; 'n' → name; 'm' → member: text in UTF-8
  * </pre>
  *
- * <p>The base is the place in front of the first entry that is kept. The mark <em>installing</em>
- * says that the group's ranges are being replaced by what is staged, see {@link Staging}: they are
- * no state until it is gone. With the mark <em>being removed</em> the group does not exist any
- * more: what else there is of it is on its way out.
+ * <p>The base is the position before the first retained entry. The <em>installing</em> marker means
+ * that the ranges are invalid while a staged snapshot ({@link Staging}) replaces them. The
+ * <em>being removed</em> marker means that the group no longer exists and its remaining records are
+ * being deleted.
  */
 final class LogStore {
 
-  /** Indices with such names are not for applications. */
+  /** Prefix of the index names that applications must not use. */
   static final String RESERVED = "group.";
 
   private static final String LOG = RESERVED + "log";
@@ -67,19 +67,19 @@ final class LogStore {
   }
 
   /**
-   * Begins an empty log, durably, unless there is one. Blocks.
+   * Durably creates an empty log, unless one exists. Blocks.
    *
-   * @throws IllegalStateException when one is being removed
+   * @throws IllegalStateException if the group is being removed
    */
   void create(Membership first) {
     create(new StateAt(Position.START, first), batch -> {});
   }
 
   /**
-   * Begins a log behind a place, the state of which the group's ranges are; as {@link
-   * #create(Membership)}.
+   * Like {@link #create(Membership)}, but starts the log after the position that the ranges already
+   * reflect.
    *
-   * @param more goes into the same batch
+   * @param more adds writes to the same batch
    */
   void create(StateAt start, Consumer<WriteBatch> more) {
     try (Snapshot now = store.snapshot()) {
@@ -88,14 +88,15 @@ final class LogStore {
         return;
       }
     }
-    // Little, and needed for members to be exchanged, perhaps since the disk is nearly full.
+    // Use the reserve: the batch is small, and needed to replace members, perhaps because of a full
+    // disk.
     var batch = new WriteBatch().put(state, stateKey(BASE), StateFormat.place(start)).reclaiming();
     applied(batch, start);
     more.accept(batch);
     store.commitAndWait(batch, Durability.SYNC);
   }
 
-  // ---- parts of batches
+  // ---- writes
 
   void promise(WriteBatch batch, long epoch) {
     batch.put(state, stateKey(PROMISE), StateFormat.promise(epoch));
@@ -114,21 +115,21 @@ final class LogStore {
     batch.put(state, stateKey(APPLIED), StateFormat.place(at));
   }
 
-  /** Removes the entries up to a place, which are applied. */
+  /** Removes the applied entries up to the new base. */
   void drop(WriteBatch batch, StateAt base) {
     batch.deleteRange(log, logKey(0), logKey(base.index() + 1));
     batch.put(state, stateKey(BASE), StateFormat.place(base));
   }
 
-  /** Says from when on the ranges are no state. */
+  /** Marks the ranges as invalid until the snapshot is installed. */
   void installing(WriteBatch batch, StateAt at) {
     batch.put(state, stateKey(INSTALLING), StateFormat.place(at));
   }
 
   /**
-   * The ranges are the state at a place now.
+   * Records that the ranges hold the snapshot at the given position.
    *
-   * @param keepRest whether what comes after it in the log goes on from there
+   * @param keepRest whether the entries after that position remain valid
    */
   void installed(WriteBatch batch, StateAt at, boolean keepRest) {
     drop(batch, at);
@@ -139,37 +140,37 @@ final class LogStore {
     batch.delete(state, stateKey(INSTALLING));
   }
 
-  /** Says that the group does not exist any more. */
+  /** Marks the group as no longer existing. */
   void removing(WriteBatch batch) {
     batch.put(state, stateKey(REMOVING), NOTHING);
   }
 
-  /** Removes the log and all that is kept besides it, also what says that it is being removed. */
+  /** Removes the log and all its metadata, including the removal marker. */
   void remove(WriteBatch batch) {
     cut(batch, 0);
     batch.deleteRange(state, firstKey(), endOfLog());
   }
 
-  /** What the group is called by those who use it. */
+  /** Records the application's name for the group. */
   void named(WriteBatch batch, String name) {
     batch.put(state, stateKey(NAME), name.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Who this store's member is. */
+  /** Records the local member's id. */
   void member(WriteBatch batch, MemberId member) {
     batch.put(state, stateKey(MEMBER), member.value().getBytes(StandardCharsets.UTF_8));
   }
 
   // ---- reads
 
-  /** Empty where it was never said. */
+  /** The local member's id, if one was recorded. */
   Optional<MemberId> member(Reader reader) {
     return reader
         .get(state, stateKey(MEMBER))
         .map(name -> new MemberId(new String(name, StandardCharsets.UTF_8)));
   }
 
-  /** The groups of a store that have a name, also those that are being removed. */
+  /** The named groups of a store, including those being removed. */
   static Map<GroupId, String> names(GroupStore store) {
     Map<GroupId, String> found = new HashMap<>();
     try (Snapshot now = store.snapshot();
@@ -201,7 +202,7 @@ final class LogStore {
     }
   }
 
-  /** What is applied in the state that a reader shows; empty when the ranges are none. */
+  /** The applied position that the reader sees; empty if the ranges are invalid. */
   Optional<StateAt> applied(Reader reader) {
     return reader.get(state, stateKey(INSTALLING)).isPresent()
         ? Optional.empty()
@@ -209,8 +210,8 @@ final class LogStore {
   }
 
   /**
-   * Entries from one index to another, both included, or as many of them from the first on as fit
-   * into so many bytes, at least one; fewer when one is not there.
+   * Reads the entries in [from, to] that fit in the byte limit, but at least one. Stops at a
+   * missing entry.
    */
   List<LogEntry> read(Reader reader, long from, long to, long maxBytes) {
     List<LogEntry> found = new ArrayList<>();
@@ -233,11 +234,11 @@ final class LogStore {
   }
 
   /**
-   * What a member starts with: one walk over the log, of which only epochs, lengths and memberships
-   * are looked at. Blocks.
+   * Loads a member's startup state, scanning only the log's epochs, lengths and memberships.
+   * Blocks.
    *
-   * @throws StoreException CORRUPT when it does not fit together
-   * @throws IllegalStateException when nobody created the group here, or it is being removed
+   * @throws StoreException CORRUPT if the records are inconsistent
+   * @throws IllegalStateException if the group was not created here or is being removed
    */
   Loaded load(LogSizes sizes) {
     try (Snapshot now = store.snapshot()) {

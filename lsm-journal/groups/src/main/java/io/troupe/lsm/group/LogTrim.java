@@ -6,12 +6,12 @@ import io.troupe.lsm.replicated.LogInput;
 import io.troupe.lsm.replicated.ReplicatedLog;
 import java.util.function.Consumer;
 
-/** Drops entries that are applied when there are too many of them. */
+/** Trims applied entries when the log exceeds its retention limits. */
 final class LogTrim {
 
   /**
-   * What who gets a snapshot needs afterwards is kept up to so many times the limits; a transfer
-   * that takes longer is in vain.
+   * Entries that a snapshot's receiver will need are kept up to this multiple of the limits. A
+   * slower transfer is wasted.
    */
   private static final int HELD_TIMES = 8;
 
@@ -37,7 +37,7 @@ final class LogTrim {
     this.inputs = inputs;
   }
 
-  /** Entries up to an index are applied. */
+  /** Trims the log if necessary, after the entries up to the index were applied. */
   void applied(long index) {
     if (!lane.isIdle()) {
       return;
@@ -49,13 +49,13 @@ final class LogTrim {
     }
     var base = new StateAt(core.positionAt(dropped), core.membershipAt(dropped));
     sizes.drop(dropped);
-    // The log first, so that it asks for nothing that is going away.
+    // Notify the log first, so that it does not request entries that are being deleted.
     inputs.accept(new LogInput.Compacted(dropped));
     var batch = new WriteBatch().reclaiming();
     log.drop(batch, base);
     lane.commit(batch, Durability.OS, () -> {});
-    // Not later either: by then the log may be another one, which begins behind this place. The
-    // next trim removes what this one does not.
+    // Do not retry: by then the log may start after this position. The next trim removes any
+    // leftovers.
     lane.giveUp();
   }
 }

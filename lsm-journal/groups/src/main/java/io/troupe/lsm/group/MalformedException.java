@@ -1,6 +1,9 @@
 package io.troupe.lsm.group;
 
-/** Bytes are not what they should be; the message says where and why. */
+/**
+ * Thrown if a group's message or stored record is invalid. The message gives the location and
+ * reason.
+ */
 public final class MalformedException extends RuntimeException {
 
   private static final long serialVersionUID = 1;

@@ -1,13 +1,13 @@
 package io.troupe.lsm.group;
 
 /**
- * How far a member is with what it has missed.
+ * How far a group member has caught up.
  *
- * @param complete whether its state has what the others have committed, but for what is on its way:
- *     as long as it has not, it is no help to those who need a majority
- * @param percent of what it lacked, about; 100 when it is complete
+ * @param complete whether the member has all committed entries except those in flight; until then
+ *     it does not help to form a quorum
+ * @param percent approximate progress; 100 if complete
  */
 public record MemberProgress(boolean complete, int percent) {
-  /** Of a member that has heard of no master yet. */
+  /** The progress of a member that knows no master yet. */
   public static final MemberProgress UNKNOWN = new MemberProgress(false, 0);
 }

@@ -5,8 +5,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The one thread that a member lives on, and the way back to it. Nothing comes back to a member
- * that has ended.
+ * Runs tasks on a group member's single thread, and blocking reads off it. Tasks for a stopped
+ * member are dropped.
  */
 final class MemberThread {
 
@@ -16,11 +16,11 @@ final class MemberThread {
   private boolean ended;
 
   /**
-   * Where a member lives.
+   * Wraps the member's executors.
    *
-   * @param self runs on the member's thread, later, in order
-   * @param reader may block
-   * @param failed is told the first failure, on the member's thread
+   * @param self runs tasks on the member's thread, asynchronously and in order
+   * @param reader runs blocking tasks
+   * @param failed receives the first failure, on the member's thread
    */
   MemberThread(Executor self, Executor reader, Consumer<Throwable> failed) {
     this.self = self;
@@ -36,14 +36,17 @@ final class MemberThread {
     ended = true;
   }
 
-  /** The member cannot go on. */
+  /** Reports a fatal failure of the member. */
   void fail(Throwable why) {
     if (!ended) {
       failed.accept(why);
     }
   }
 
-  /** What goes wrong in the member ends it: what it would do next rests on what it did not do. */
+  /**
+   * Runs a task and stops the member if it throws, since later steps would depend on the unfinished
+   * work.
+   */
   void guarded(Runnable task) {
     try {
       task.run();
@@ -52,7 +55,7 @@ final class MemberThread {
     }
   }
 
-  /** Runs something on the member's thread, later. */
+  /** Queues a task for the member's thread. */
   void back(Runnable task) {
     self.execute(
         () -> {
@@ -62,7 +65,7 @@ final class MemberThread {
         });
   }
 
-  /** Runs something that may block, and what follows from it on the member's thread. */
+  /** Runs blocking work on the reader executor, and its callback on the member's thread. */
   <T> void read(Supplier<T> work, Consumer<T> then) {
     reader.execute(
         () -> {
@@ -70,14 +73,14 @@ final class MemberThread {
           try {
             result = work.get();
           } catch (RuntimeException e) {
-            back(() -> fail(e)); // not to go on, but to end the member and not a thread of readers
+            back(() -> fail(e)); // stop the member rather than the reader thread
             return;
           }
           back(() -> then.accept(result));
         });
   }
 
-  /** Gives something back that a reader may be at. */
+  /** Closes a source on the reader executor, since a read may be in progress. */
   void close(SnapshotSource source) {
     reader.execute(source::close);
   }

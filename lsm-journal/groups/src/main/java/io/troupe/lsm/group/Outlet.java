@@ -3,24 +3,26 @@ package io.troupe.lsm.group;
 import io.troupe.lsm.replicated.MemberId;
 import java.util.Optional;
 
-/** Where a member's messages and news go. Called on the member's thread; does not block. */
+/**
+ * Receives a member's outgoing messages and events. Called on the member's thread; must not block.
+ */
 public interface Outlet {
 
   /** Sends a message, which may be lost. */
   void send(MemberId to, GroupMessage message);
 
   /**
-   * The member is master and its state has everything that was ever committed: as long as it holds
-   * the lease, reads of the group's ranges are current, and proposals are taken.
+   * The member is master and has applied all committed entries. While it holds the lease, reads of
+   * the group's ranges are current, and it accepts proposals.
    */
   void serving(long epoch);
 
-  /** Not any more. */
+  /** The member has stopped serving. */
   void stoppedServing(long epoch);
 
-  /** The lease is to be given up, for another member or for anybody. */
+  /** Requests the release of the lease, optionally to a named successor. */
   void releaseLease(Optional<MemberId> to);
 
-  /** The member cannot go on and does nothing any more: a new one has to be started. */
+  /** The member has failed permanently, and a new instance must be started. */
   void failed(Throwable why);
 }

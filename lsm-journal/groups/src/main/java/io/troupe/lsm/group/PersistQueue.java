@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Carries out what the log wants on disk, in order, and tells the tickets back. What comes while
- * one batch is synced goes with the next; a later one never overtakes. What got here is written on
- * a disk that is nearly full, too: it is little, and what frees room may come behind it.
+ * Writes and syncs the log's promises and entries in order, and reports their tickets. Items that
+ * arrive during a sync join the next batch. Writes may use the store's reserve: they are small, and
+ * entries that free space may follow.
  */
 final class PersistQueue {
 
   private static final long BATCH_BYTES = 1 << 20;
 
-  /** Something that is to be written in its turn. */
+  /** A queued write. */
   private sealed interface Item {}
 
   /** Entries, which replace those from an index on. */
@@ -28,10 +28,10 @@ final class PersistQueue {
 
   private record Promise(long ticket, long epoch) implements Item {}
 
-  /** Nothing any more; its ticket is still awaited. */
+  /** A discarded write whose ticket must still be reported. */
   private record Nothing(long ticket) implements Item {}
 
-  /** The end of an installation; a batch of its own. */
+  /** The final step of a snapshot installation, written in a separate batch. */
   private record Install(StateAt at, boolean keepRest, Runnable then) implements Item {}
 
   private final LogStore log;
@@ -40,14 +40,14 @@ final class PersistQueue {
   private final LongConsumer persisted;
   private final Deque<Item> queue = new ArrayDeque<>();
   private List<Item> underWay = List.of();
-  private long written; // where the log ends that the store was given
+  private long written; // last log index submitted to the store
   private long bytes;
 
   /**
-   * A queue with nothing in it.
+   * Creates an empty queue.
    *
-   * @param written where the log ends on disk
-   * @param persisted is told tickets
+   * @param written the last log index on disk
+   * @param persisted receives the tickets of completed writes
    */
   PersistQueue(
       LogStore log, Staging staging, CommitLane lane, long written, LongConsumer persisted) {
@@ -76,16 +76,16 @@ final class PersistQueue {
   }
 
   /**
-   * Ends an installation behind all that is queued.
+   * Queues the final step of a snapshot installation.
    *
-   * @param keepRest whether the log goes on behind the place
+   * @param keepRest whether the entries after the snapshot remain valid
    */
   void install(StateAt at, boolean keepRest, Runnable then) {
     queue.add(new Install(at, keepRest, then));
     next();
   }
 
-  /** The log was replaced: entries that are still queued belong to none. */
+  /** Discards the queued entries after a snapshot has replaced the log. */
   void forgetEntries() {
     List<Item> kept = new ArrayList<>(queue.size());
     for (Item item : queue) {
@@ -100,7 +100,7 @@ final class PersistQueue {
     queue.addAll(kept);
   }
 
-  /** What lies in front of this index is in the store as it is in the log. */
+  /** The lowest index with a pending write. The store matches the log before it. */
   long pendingFrom() {
     long from = Long.MAX_VALUE;
     for (Item item : underWay) {
@@ -145,7 +145,7 @@ final class PersistQueue {
       case Promise(long ticket, long epoch) -> log.promise(batch, epoch);
       case Entries(long ticket, long cutFrom, List<LogEntry> entries, long size) -> {
         if (cutFrom <= written) {
-          log.cut(batch, cutFrom); // not for each append: a deleted range costs readers
+          log.cut(batch, cutFrom); // only if needed, since range tombstones slow down reads
         }
         entries.forEach(entry -> log.put(batch, entry));
         written = entries.getLast().index();

@@ -14,18 +14,18 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A batch in a form that any store can apply: ids of indices mean something within one store only,
- * so that their names travel, each once.
+ * Encodes a batch so that any store can apply it. Index ids are local to a store, so the encoding
+ * has index names, each once.
  *
  * <pre>
  * batch:     | version u7, reclaims u1 | names u16 | (length u8, name in UTF-8)… | operations u32 | operation… |
  * operation: | name u16 | kind u8 | key length u16 | value length u32 | key | value |
  * </pre>
  *
- * <p>Numbers are big-endian. The value of a deleted range is the first key behind it; of a number
- * that is added, its eight bytes. A batch that reclaims, which is the highest bit of the first
- * byte, is taken on a disk that is nearly full. What a batch expects does not travel: that was
- * decided where it was proposed.
+ * <p>Numbers are big-endian. The value of a range deletion is its exclusive end key; that of an
+ * addition is the eight-byte delta. The highest bit of the first byte marks a reclaiming batch,
+ * which a nearly full disk accepts. Conditions are not encoded, because the proposer has checked
+ * them.
  */
 final class PortableBatch {
 
@@ -40,9 +40,9 @@ final class PortableBatch {
   private PortableBatch() {}
 
   /**
-   * The bytes of a batch.
+   * Encodes a batch.
    *
-   * @throws IllegalArgumentException when it expects something, or names keys that the group does
+   * @throws IllegalArgumentException if the batch is conditional or has keys that the group does
    *     not own
    */
   static byte[] encode(WriteBatch batch, GroupRanges ranges) {
@@ -55,15 +55,15 @@ final class PortableBatch {
     try {
       return writer.finish(batch.size(), batch.grows() ? VERSION : VERSION | RECLAIMS);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // of an array: there is none
+      throw new UncheckedIOException(e); // cannot happen with a byte array
     }
   }
 
   /**
-   * Tells what a batch does; looks at everything before it tells it.
+   * Passes each operation to the visitor after validating it.
    *
-   * @param index finds an index by its name; asked for names of the group's ranges only
-   * @throws MalformedException when the bytes are no batch for these ranges
+   * @param index looks up an index by name; called only for indices of the group's ranges
+   * @throws MalformedException if the bytes are not a valid batch for these ranges
    */
   static void decode(
       byte[] bytes, GroupRanges ranges, Function<String, Index> index, WriteBatch.Visitor visitor) {
@@ -85,17 +85,17 @@ final class PortableBatch {
     scan.end();
   }
 
-  /** Whether the bytes of a batch say that it frees more than it puts. */
+  /** Whether the encoded batch is marked as freeing more space than it uses. */
   static boolean reclaims(byte[] bytes) {
     return bytes.length > 0 && (bytes[0] & RECLAIMS) != 0;
   }
 
-  /** Whether the bytes are a batch for these ranges; throws as {@link #decode}. */
+  /** Validates an encoded batch, and throws like {@link #decode}. */
   static void check(byte[] bytes, GroupRanges ranges) {
     decode(bytes, ranges, name -> new Index(name, 0), new Nothing());
   }
 
-  /** Adds what a batch does to a batch of a store. */
+  /** Adds the encoded operations to a local batch. */
   static void addTo(
       WriteBatch target, byte[] bytes, GroupRanges ranges, Function<String, Index> index) {
     decode(bytes, ranges, index, new Adder(target));

@@ -1,25 +1,31 @@
 package io.troupe.lsm.group;
 
-/** A proposal was not done, or nobody knows whether it will be: {@link #kind} says which. */
+/** Reports that a proposal failed or that its outcome is unknown; see {@link #kind}. */
 public final class ProposalException extends RuntimeException {
 
   private static final long serialVersionUID = 1;
 
-  /** What became of it. */
+  /** The outcome of the proposal. */
   public enum Kind {
-    /** This member does not serve; certainly not done. */
+    /** This member is not serving. The proposal has no effect. */
     NOT_MASTER,
-    /** The member stopped serving before it was known: may be done, now or later, or never. */
+    /**
+     * The member stopped serving before the outcome was known. The proposal may or may not take
+     * effect.
+     */
     UNKNOWN,
-    /** The log did not take it, the message says why; certainly not done. */
+    /** The log rejected the proposal for the reason in the message. It has no effect. */
     REFUSED,
-    /** Too much is under way; certainly not done. Try again later. */
+    /** Too many proposals are pending. This one has no effect and can be retried later. */
     OVERLOADED,
-    /** More than {@link GroupSettings#MAX_CONTENT_BYTES}; certainly not done. Split it. */
+    /**
+     * The proposal exceeds {@link GroupSettings#MAX_CONTENT_BYTES}. It has no effect and must be
+     * split.
+     */
     TOO_LARGE,
-    /** The disk is nearly full; certainly not done. */
+    /** The disk is nearly full. The proposal has no effect. */
     NO_SPACE,
-    /** The member has ended; certainly not done. */
+    /** The member has stopped. The proposal has no effect. */
     ENDED
   }
 

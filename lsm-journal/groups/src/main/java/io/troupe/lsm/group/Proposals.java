@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** What was proposed here and is not applied yet. */
+/** Tracks this member's proposals until they are applied or fail. */
 final class Proposals {
 
   private record Waiting(CompletableFuture<Long> done, long bytes) {}
@@ -24,7 +24,7 @@ final class Proposals {
     return bytes;
   }
 
-  /** Something is handed to the log. */
+  /** Registers a proposal that is about to be submitted to the log. */
   CompletableFuture<Long> offer(LogEntry.Content content, long size) {
     var waiting = new Waiting(new CompletableFuture<>(), size);
     bytes += size;
@@ -32,7 +32,7 @@ final class Proposals {
     return waiting.done();
   }
 
-  /** An entry is in the log: perhaps one of these. */
+  /** Records the index of an appended entry, if it is a pending proposal. */
   void taken(LogEntry entry) {
     Waiting waiting = offered.remove(entry.content());
     if (waiting != null) {
@@ -48,7 +48,7 @@ final class Proposals {
     }
   }
 
-  /** Entries up to an index are in the state. */
+  /** Completes the proposals up to the applied index. */
   void applied(long index) {
     while (!byIndex.isEmpty() && byIndex.firstKey() <= index) {
       long done = byIndex.firstKey();
@@ -60,7 +60,7 @@ final class Proposals {
     }
   }
 
-  /** Nobody knows what becomes of those behind an index. */
+  /** Fails the proposals after the commit index, whose outcome is unknown. */
   void unknown(long committed, ProposalException why) {
     List<Waiting> lost = new ArrayList<>(byIndex.tailMap(committed, false).values());
     byIndex.tailMap(committed, false).clear();
@@ -70,7 +70,7 @@ final class Proposals {
     }
   }
 
-  /** The member has ended: nobody will know of any. */
+  /** Fails all proposals because the member has stopped. */
   void end(ProposalException why) {
     byIndex.values().forEach(waiting -> waiting.done().completeExceptionally(why));
     offered.values().forEach(waiting -> waiting.done().completeExceptionally(why));

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * The newest entries of the log, up to its end, within so many bytes: members that keep up, and the
- * state, get them from memory. Entries that are not on disk yet stay in any case.
+ * A size-bounded cache of the log's tail, used to replicate and apply entries without disk reads.
+ * Entries that are not yet on disk are never evicted.
  */
 final class Recent {
 
@@ -35,7 +35,7 @@ final class Recent {
     }
   }
 
-  /** Forgets the oldest ones, but none from an index on. */
+  /** Evicts the oldest entries down to the size limit, but none at or after the given index. */
   void trim(long pendingFrom) {
     while (bytes > maxBytes && entries.firstKey() < pendingFrom) {
       forget(entries.firstKey());
@@ -49,14 +49,14 @@ final class Recent {
     }
   }
 
-  /** The first one that is here; what lies in front of it is on disk. */
+  /** The first cached index. Earlier entries are on disk. */
   long first() {
     return entries.isEmpty() ? Long.MAX_VALUE : entries.firstKey();
   }
 
   /**
-   * Entries from one index to another, both included, or as many from the first on as fit into so
-   * many bytes, at least one; none when the first is not here.
+   * Returns the entries in [from, to] that fit in the byte limit, but at least one. Returns none if
+   * the first is not cached.
    */
   List<LogEntry> read(long from, long to, long most) {
     List<LogEntry> found = new ArrayList<>();

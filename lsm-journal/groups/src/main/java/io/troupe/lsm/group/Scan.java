@@ -4,16 +4,16 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** Reads bytes that nobody vouches for, from front to end. */
+/** Reads untrusted bytes sequentially, with bounds checks. */
 final class Scan {
 
   private final String what;
   private final ByteBuffer bytes;
 
   /**
-   * Over an array.
+   * Creates a reader for an array.
    *
-   * @param what the bytes are called in messages
+   * @param what the name of the data in error messages
    */
   Scan(String what, byte[] bytes) {
     this.what = what;
@@ -35,7 +35,7 @@ final class Scan {
     return bytes.getInt();
   }
 
-  /** A length or a count; one that does not fit into what is left is refused before it is used. */
+  /** Reads a length or count, and rejects it if it exceeds the remaining bytes. */
   int length() {
     need(4);
     int length = bytes.getInt();

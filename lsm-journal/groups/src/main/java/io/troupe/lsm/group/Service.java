@@ -1,12 +1,13 @@
 package io.troupe.lsm.group;
 
 /**
- * Whether a member serves: its log leads, and its state has all that was committed when that began.
+ * Tracks whether a member serves: it must be master and have applied everything that was committed
+ * when it became master.
  */
 final class Service {
   private final Outlet outlet;
-  private long epoch; // in which the log leads; 0 while it does not
-  private long from; // as soon as that is applied
+  private long epoch; // 0 unless this member is master
+  private long from; // serving starts once this index is applied
   private boolean serving;
 
   Service(Outlet outlet) {
@@ -17,14 +18,14 @@ final class Service {
     return serving;
   }
 
-  /** The log leads from now on, and knows that so much is committed. */
+  /** Records that the member has become master with the given commit index. */
   void begin(long leads, long committed, long applied) {
     epoch = leads;
     from = committed;
     applied(applied);
   }
 
-  /** Entries up to an index are in the state. */
+  /** Starts serving if enough entries are applied. */
   void applied(long index) {
     if (epoch > 0 && !serving && index >= from) {
       serving = true;

@@ -13,20 +13,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Sends entries: from memory at once, from the disk by way of a reader. Shipments to a member keep
- * their order. One that cannot be carried out any more, because the log is another one or does not
- * have the entries any more, is as good as lost.
+ * Sends log entries to other members, from the cache or by asynchronous disk reads. Shipments to
+ * one member keep their order. A shipment whose entries were truncated or trimmed is dropped like a
+ * lost message.
  */
 final class Shipper {
 
   private static final long READ_BYTES = 1 << 20;
 
-  /** Per member; what is more is lost. */
+  /** Limit per member; further shipments are dropped. */
   private static final int MAX_SHIPMENTS = 16;
 
   private static final int MAX_MEMBERS = 64;
 
-  /** A shipment, as far as it is not sent yet. */
+  /** The unsent remainder of a shipment. */
   private static final class Shipment {
     final LogEffect.Ship ship;
     Position after;
@@ -80,7 +80,10 @@ final class Shipper {
     }
   }
 
-  /** Entries were replaced: who shipped what was there before is no master any more. */
+  /**
+   * Drops all shipments: a truncation means that this member is no longer the master that started
+   * them.
+   */
   void cut() {
     shipments.clear();
   }
@@ -119,7 +122,7 @@ final class Shipper {
             return;
           }
           if (found.isEmpty()) {
-            queue.removeFirst(); // dropped meanwhile
+            queue.removeFirst(); // trimmed in the meantime
           } else {
             sendInParts(shipment, found);
           }

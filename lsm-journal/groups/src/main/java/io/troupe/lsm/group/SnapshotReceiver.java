@@ -9,12 +9,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a snapshot, one at a time: asks for chunks, puts them aside in their order, and asks for
- * more when they are written. When all are there the {@link Installation} follows.
+ * Receives one snapshot at a time: requests chunks, stages them in order, and requests more once
+ * they are written. {@link Installation} then installs the complete snapshot.
  */
 final class SnapshotReceiver {
 
-  /** How often a sender is asked in vain until it is given up. */
+  /** The number of failed attempts after which a transfer is abandoned. */
   private static final int PATIENCE = 10;
 
   private static final class Incoming {
@@ -46,7 +46,7 @@ final class SnapshotReceiver {
   private final long retryNanos;
   private @Nullable Incoming current;
 
-  /** There may be chunks of a transfer that did not come to its end. */
+  /** Whether chunks of an abandoned transfer may still be staged. */
   private boolean remains;
 
   SnapshotReceiver(
@@ -66,7 +66,7 @@ final class SnapshotReceiver {
     this.retryNanos = retryNanos;
   }
 
-  /** How far it has come; empty when no snapshot is being received. */
+  /** The progress of the current transfer, if any. */
   Optional<TransferProgress> progress() {
     Incoming incoming = current;
     return incoming == null
@@ -79,11 +79,11 @@ final class SnapshotReceiver {
   void onOffer(MemberId from, GroupMessage.Offer offer, long now) {
     Incoming known = current;
     if (known != null && known.from.equals(from) && known.offer.transfer() == offer.transfer()) {
-      return; // once more
+      return; // duplicate
     }
     boolean forgotten = known != null && known.from.equals(from) && !known.complete;
     if ((known != null && !forgotten) || installation.isActive() || !lane.isIdle()) {
-      return; // it is offered again
+      return; // the offer will be repeated
     }
     if (core.isServing() || !core.wantsSnapshot(offer.position())) {
       outlet.send(from, new GroupMessage.Close(offer.transfer()));
@@ -130,11 +130,11 @@ final class SnapshotReceiver {
       return;
     }
     if (!incoming.complete && lane.refusals() >= PATIENCE) {
-      // The sender must not keep a snapshot for as long as the disk is full here.
+      // Abort, so that the sender does not pin a snapshot for as long as this disk is full.
       lane.giveUp();
       close(incoming);
     } else if (incoming.complete || !lane.isIdle()) {
-      pull(incoming, false, now); // the sender is to know that it is still needed
+      pull(incoming, false, now); // keep the transfer alive at the sender
     } else if (incoming.inVain++ >= PATIENCE || !core.wantsSnapshot(incoming.offer.position())) {
       close(incoming);
     } else {
@@ -162,7 +162,7 @@ final class SnapshotReceiver {
     try {
       ranges.put(new WriteBatch(), chunk.bytes());
     } catch (MalformedException e) {
-      close(incoming); // a sender that has other ranges than this member, or none at all
+      close(incoming); // the sender has different ranges or sent garbage
       return;
     }
     var batch = new WriteBatch();

@@ -10,21 +10,21 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends snapshots to members that lack entries which are dropped. The receiver asks for each chunk;
- * a few are kept until it says that it has them. Who does not ask for long gets no more, and the
- * log says again what it lacks.
+ * Sends snapshots to members that need trimmed entries. The receiver requests each chunk, and a few
+ * are buffered until acknowledged. A transfer to a silent receiver is abandoned; the log requests
+ * another if needed.
  */
 final class SnapshotSender {
 
-  /** How many chunks the receiver may be behind what was sent. */
+  /** Maximum number of unacknowledged chunks. */
   static final int WINDOW = 4;
 
   private static final int MAX_TRANSFERS = 2; // each pins a snapshot
 
-  /** After so many times of a retry without a word the receiver is given up. */
+  /** Retry intervals of silence after which a transfer is abandoned. */
   private static final int PATIENCE = 30;
 
-  /** After so many a transfer is begun again, if the receiver still needs one. */
+  /** Retry intervals of silence after which a transfer restarts, if the receiver still needs it. */
   private static final int SILENCE = 10;
 
   private static final class Outgoing {
@@ -73,11 +73,11 @@ final class SnapshotSender {
     this.transferIds = transferIds;
   }
 
-  /** A member needs a snapshot. */
+  /** Starts a transfer to a member, or repeats its offer. */
   void ship(MemberId to, long applied, long now) {
     Outgoing known = transfers.get(to);
     if (known != null && now - known.heardAt > SILENCE * settings.log().retryNanos()) {
-      onClose(to, known.transfer); // it may have been started again, and know nothing
+      onClose(to, known.transfer); // the receiver may have restarted and lost the transfer
     } else if (known != null) {
       if (known.acknowledged == 0) {
         offer(to, known);
@@ -93,7 +93,10 @@ final class SnapshotSender {
     thread.read(source::open, opened -> opened(to, outgoing, opened));
   }
 
-  /** What follows an index is needed by who gets a snapshot, when he has it. */
+  /**
+   * The index after which entries must be retained, because receivers need them after their
+   * snapshots.
+   */
   long holds() {
     long holds = Long.MAX_VALUE;
     for (Outgoing outgoing : transfers.values()) {
@@ -139,7 +142,7 @@ final class SnapshotSender {
     }
   }
 
-  /** Gives all snapshots back. */
+  /** Releases all pinned snapshots. */
   void close() {
     transfers.values().forEach(outgoing -> thread.close(outgoing.source));
     transfers.clear();

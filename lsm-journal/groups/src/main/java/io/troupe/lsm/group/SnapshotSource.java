@@ -13,7 +13,7 @@ final class SnapshotSource implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSource.class);
 
-  /** What there is to send. */
+  /** The position and size of the snapshot. */
   record Opened(StateAt at, long bytes) {}
 
   record Part(byte[] bytes, boolean last) {}
@@ -34,7 +34,7 @@ final class SnapshotSource implements AutoCloseable {
     this.chunkBytes = chunkBytes;
   }
 
-  /** Which state it is, and how large; empty when there is none that could be sent. */
+  /** Determines the snapshot's position and size; empty if it cannot be sent. */
   synchronized Optional<Opened> open() {
     if (closed) {
       return Optional.empty();
@@ -60,7 +60,7 @@ final class SnapshotSource implements AutoCloseable {
     return at.map(place -> new Opened(place, total));
   }
 
-  /** The next chunk; of none when it is closed. */
+  /** Reads the next chunk; empty once closed. */
   synchronized Optional<Part> next() {
     if (closed) {
       return Optional.empty();

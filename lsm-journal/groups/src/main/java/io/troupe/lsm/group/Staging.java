@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Chunks of a snapshot that another member sent, as they came, until all of them are there. Never
- * read as state: they are copied into the group's ranges.
+ * Stores received snapshot chunks unchanged until all have arrived. They are never served, only
+ * copied into the group's ranges.
  *
  * <pre>
  * index group.staging: group u64, number u64 → chunk ({@link ChunkFormat})
@@ -40,7 +40,6 @@ final class Staging {
     return reader.get(index, key(number));
   }
 
-  /** Whether anything is staged. */
   boolean isEmpty(Reader reader) {
     try (Cursor cursor = reader.cursor(index, KeyRange.between(key(0), end()))) {
       return !cursor.next();

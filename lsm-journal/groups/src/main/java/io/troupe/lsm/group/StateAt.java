@@ -3,11 +3,7 @@ package io.troupe.lsm.group;
 import io.troupe.lsm.replicated.Membership;
 import io.troupe.lsm.replicated.Position;
 
-/**
- * A place in a group's log.
- *
- * @param membership who votes there
- */
+/** A position in a group's log, with the membership in effect at that position. */
 record StateAt(Position position, Membership membership) {
 
   long index() {

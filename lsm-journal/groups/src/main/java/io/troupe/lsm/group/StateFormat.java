@@ -11,18 +11,18 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What is kept of a group besides its entries.
+ * The stored format of a group's log metadata.
  *
  * <pre>
- * promise:    | version u8 | epoch u64 |
- * place:      | version u8 | epoch u64 | index u64 | membership |
- * membership: | view u32 | voters u16 | (length u16, name in UTF-8)… |
+ *   promise:    | version u8 | epoch u64 |
+ *   position:   | version u8 | epoch u64 | index u64 | membership |
+ *   membership: | view u32 | voters u16 | (length u16, name in UTF-8)… |
  * </pre>
  */
 final class StateFormat {
 
   private static final int VERSION = 2;
-  private static final int MAX_VOTERS = 1000; // no group has as many; what is larger is garbage
+  private static final int MAX_VOTERS = 1000; // a larger count indicates corruption
 
   private StateFormat() {}
 
@@ -67,7 +67,7 @@ final class StateFormat {
     return bytes.array();
   }
 
-  /** The membership that the rest of some bytes is. */
+  /** Decodes the remaining bytes as a membership. */
   static Membership membership(Scan scan) {
     int view = scan.i32();
     if (view < 0) {

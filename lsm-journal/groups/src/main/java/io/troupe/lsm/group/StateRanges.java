@@ -5,7 +5,7 @@ import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.WriteBatch;
 import java.util.List;
 
-/** A group's ranges in one store. */
+/** A group's key ranges, with their index names resolved in the local store. */
 final class StateRanges {
 
   private final GroupRanges ranges;
@@ -32,7 +32,7 @@ final class StateRanges {
     return ranges.ranges().get(range).range();
   }
 
-  /** The index of that name, which one of the ranges has. */
+  /** Looks up one of the ranges' indices by name. */
   Index index(String name) {
     for (Index index : indices) {
       if (index.name().equals(name)) {
@@ -54,12 +54,12 @@ final class StateRanges {
     batch.deleteRange(index(number), range(number));
   }
 
-  /** Puts what a chunk of a snapshot holds. */
+  /** Adds a snapshot chunk's keys and values to the batch. */
   void put(WriteBatch batch, byte[] chunk) {
     ChunkFormat.decode(chunk, ranges, indices, batch);
   }
 
-  /** Adds what a replicated batch does. */
+  /** Adds a replicated batch's operations to the batch. */
   void add(WriteBatch batch, byte[] portable) {
     PortableBatch.addTo(batch, portable, ranges, this::index);
   }

@@ -3,11 +3,11 @@ package io.troupe.lsm.group;
 import io.troupe.lsm.replicated.MemberId;
 
 /**
- * How far a snapshot has come.
+ * The progress of an incoming snapshot.
  *
- * @param from who sends it
- * @param bytes on disk here
- * @param of bytes that there are
- * @param installing whether all is there, and replaces the state
+ * @param from the sender
+ * @param bytes bytes staged so far
+ * @param of size of the snapshot
+ * @param installing whether the snapshot is complete and being installed
  */
 public record TransferProgress(MemberId from, long bytes, long of, boolean installing) {}

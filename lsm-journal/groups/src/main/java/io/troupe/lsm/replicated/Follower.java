@@ -4,15 +4,19 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What every member does for others, whatever else it is. */
+/**
+ * The follower side of the log protocol, which every member runs in any role: it handles prepare,
+ * append and fetch requests.
+ */
 final class Follower {
 
-  /** A master that is there has answered after so many times of a retry. */
+  /** The number of retry intervals within which a live master replies. */
   private static final int ANSWERS = 3;
 
   private final LogState state;
   private @Nullable MemberId promisedTo;
-  private long promisedEpoch; // older than the promise of the state, if that is the member's own
+  // lags the state's promised epoch if this member became a candidate since
+  private long promisedEpoch;
   private long promiseTicket;
   private boolean promiseOnDisk;
   private @Nullable MemberId master;
@@ -21,45 +25,44 @@ final class Follower {
   /** The log is equal to that of the master of {@code masterEpoch} up to here. */
   private long equal;
 
-  /** The master says that it has committed up to here. */
+  /** The master's commit index, capped at the matching prefix of this log. */
   private long learned;
 
-  /** The same, whether or not it is in this log. */
+  /** The master's commit index, uncapped. */
   private long masterCommitted;
 
-  /** Who sent entries or a snapshot last, and when. */
+  /** The last sender of entries or a snapshot. */
   private @Nullable MemberId heardOf;
 
   private long heardAt;
 
-  /** When a master last said that it cannot do without this member. */
+  /** When a master last reported that it cannot commit without this member. */
   private Optional<Long> neededAt = Optional.empty();
 
-  /** When the master was first asked whether it is there, if it has not answered since. */
+  /** The time of the first unanswered probe of the master. */
   private Optional<Long> askedAt = Optional.empty();
 
   Follower(LogState state) {
     this.state = state;
   }
 
-  /** The master whose entries were last taken, if any. */
+  /** The master that last sent entries, if any. */
   @Nullable MemberId master() {
     return master;
   }
 
-  /** How far the master has committed, as it said last. */
+  /** The commit index that the master last reported. */
   long masterCommitted() {
     return masterCommitted;
   }
 
-  /** Somebody sends what this member lacks. */
+  /** Records that a member sent entries or part of a snapshot. */
   void heard(MemberId from) {
     heardOf = from;
     heardAt = state.now();
     askedAt = Optional.empty();
   }
 
-  /** Whether somebody was heard a moment ago who leads. */
   boolean hearsMaster() {
     return heardOf != null && state.now() - heardAt < state.settings.patienceNanos();
   }
@@ -75,8 +78,8 @@ final class Follower {
   }
 
   /**
-   * Somebody finds no master. A master with nothing to say is silent: before this member says that
-   * it knows of none, it asks the last one that it knew.
+   * Handles a pre-vote request. An idle master is silent, so this member probes its last known
+   * master before replying that there is none.
    */
   void onAskMaster(MemberId from, long epoch) {
     if (hearsMaster() && !from.equals(heardOf)) {
@@ -96,7 +99,10 @@ final class Follower {
     }
   }
 
-  /** Whether the promise was new: then this member is nothing else any more. */
+  /**
+   * Handles a prepare request. Returns true for a new promise, after which the member must step
+   * down.
+   */
   boolean onPrepare(MemberId from, long epoch) {
     if (epoch > state.promised()) {
       promise(from, epoch);
@@ -110,7 +116,7 @@ final class Follower {
     return false;
   }
 
-  /** Takes entries of a master whose epoch is not older than the promise. */
+  /** Appends entries from a master whose epoch is at least the promised one. */
   void onAppend(MemberId from, LogMessage.Append append) {
     if (append.epoch() > state.promised()) {
       promise(from, append.epoch());
@@ -125,13 +131,13 @@ final class Follower {
     Outline outline = state.outline;
     Position base = outline.base();
     if (append.after().index() >= base.index() && !outline.has(append.after())) {
-      acknowledge(); // which says whether there is room
+      acknowledge(); // reports whether there is space
       state.send(from, new LogMessage.Mismatch(append.epoch(), tryAfter(append.after().index())));
       return;
     }
     List<LogEntry> entries = append.entries();
     state.takeOver(entries);
-    // What is at or before the base is committed, so that every master has it.
+    // Entries up to the base are committed, so every master has them.
     long upTo = entries.isEmpty() ? append.after().index() : entries.getLast().index();
     equal = Math.max(equal, Math.max(upTo, base.index()));
     learned = Math.max(learned, Math.min(append.committed(), equal));
@@ -146,7 +152,7 @@ final class Follower {
     if (fetch.epoch() != state.promised()) {
       state.send(from, new LogMessage.Refused(fetch.epoch(), state.promised()));
     } else if (!outline.has(fetch.after()) && fetch.after().index() <= outline.base().index()) {
-      // Either dropped here, or not what was committed: then no entries can help.
+      // The position was trimmed or conflicts with committed entries, so only a snapshot helps.
       state.effect(new LogEffect.ShipSnapshot(from, fetch.epoch()));
     } else if (!outline.has(fetch.after())) {
       state.send(from, new LogMessage.Mismatch(fetch.epoch(), tryAfter(fetch.after().index())));
@@ -184,8 +190,8 @@ final class Follower {
   }
 
   /**
-   * Says nothing in an epoch before its promise is on disk, whether it was given to that master or
-   * to another candidate: a crash could make it forget that.
+   * Acknowledges entries, but only once the promise for their epoch is on disk, whichever candidate
+   * it was given to. A crash could otherwise lose the promise.
    */
   private void acknowledge() {
     MemberId to = master;
@@ -197,7 +203,7 @@ final class Follower {
     }
   }
 
-  /** Where the other one may try again: in front of the whole epoch that did not fit. */
+  /** The index after which the sender should retry, skipping the whole conflicting epoch. */
   private long tryAfter(long index) {
     Outline outline = state.outline;
     return index > outline.lastIndex()

@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a member is to do, in this order. What goes to disk is written in order, and its ticket
- * comes back by {@link LogInput.Persisted} when it is there.
+ * An action that a member must perform, in order. Disk writes complete in order, and {@link
+ * LogInput.Persisted} reports their tickets.
  */
 public sealed interface LogEffect {
 
-  /** Remember the promise. */
+  /** Persist the promised epoch. */
   record PersistPromise(long ticket, long epoch) implements LogEffect {}
 
   /** Remove entries from an index on, then add these. */
@@ -26,21 +26,21 @@ public sealed interface LogEffect {
   record Ship(MemberId to, long epoch, Position after, long upTo, long committed, boolean fetched)
       implements LogEffect {}
 
-  /** Send a snapshot of the state: the member lacks entries that are dropped. */
+  /** Send a snapshot, because the member needs trimmed entries. */
   record ShipSnapshot(MemberId to, long epoch) implements LogEffect {}
 
-  /** The entries up to an index are committed: apply them, and answer who waits for them. */
+  /** Apply the entries up to an index, which are committed, and complete their proposals. */
   record Commit(long index) implements LogEffect {}
 
-  /** This member is master and knows everything that was ever committed. */
+  /** Start serving: this member is master, and its log has all committed entries. */
   record Serve(long epoch) implements LogEffect {}
 
-  /** It is not any more. Nobody knows yet whether what it proposed last will be committed. */
+  /** This member is no longer master. The outcome of its uncommitted proposals is unknown. */
   record StopServing(long epoch) implements LogEffect {}
 
-  /** A proposal was not taken. */
+  /** A proposal was rejected. */
   record Rejected(LogEntry.Content content, String why) implements LogEffect {}
 
-  /** Give the lease to another member, or to anybody. */
+  /** Release the lease, optionally to a named successor. */
   record ReleaseLease(Optional<MemberId> to) implements LogEffect {}
 }

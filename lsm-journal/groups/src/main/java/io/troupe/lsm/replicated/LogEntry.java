@@ -1,26 +1,26 @@
 package io.troupe.lsm.replicated;
 
 /**
- * An entry of the log. Epoch and index name it: there is at most one entry with both.
+ * An entry of the log, uniquely identified by epoch and index.
  *
- * @param epoch of the master that wrote it
- * @param index from 1 on, without a gap
+ * @param epoch the epoch of the master that wrote it
+ * @param index consecutive, starting at 1
  */
 public record LogEntry(long epoch, long index, Content content) {
 
-  /** What an entry holds. */
+  /** The payload of an entry. */
   public sealed interface Content permits Batch, Barrier, Members {}
 
-  /** A batch of the application; the log does not look into it. */
+  /** An application batch, opaque to the log. */
   public record Batch(byte[] bytes) implements Content {}
 
-  /** The first entry of a master: once it is committed, everything before it is. */
+  /** A no-op, such as a new master's first entry. Committing it commits all earlier entries. */
   public record Barrier() implements Content {}
 
-  /** Who votes from this entry on, as soon as it is in a log. */
+  /** A membership change, which takes effect as soon as it is in a log. */
   public record Members(Membership membership) implements Content {}
 
-  /** By which it is named. */
+  /** The position that identifies this entry. */
   public Position position() {
     return new Position(epoch, index);
   }

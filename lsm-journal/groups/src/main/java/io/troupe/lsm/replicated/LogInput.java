@@ -1,53 +1,53 @@
 package io.troupe.lsm.replicated;
 
-/** What happens to a member. */
+/** An input to the replicated log's state machine. */
 public sealed interface LogInput {
 
   /** A message arrived. */
   record Received(MemberId from, LogMessage message) implements LogInput {}
 
-  /** Time went on; at least every {@link LogSettings#retryNanos}. */
+  /** Time has passed. Required at least every {@link LogSettings#retryNanos}. */
   record Tick() implements LogInput {}
 
-  /** This member holds the group's lease: it is to become master. */
+  /** This member holds the group's lease and should become master. */
   record LeaseGained() implements LogInput {}
 
-  /** It does not any more, nor is it to find anything out. */
+  /** This member no longer holds the lease. Also cancels a {@link Find}. */
   record LeaseLost() implements LogInput {}
 
   /**
-   * Nobody can get the lease, as far as this member knows: it is to find out what is committed,
-   * unless there is a master after all.
+   * No member seems able to acquire the lease. This member should determine what is committed,
+   * unless a master exists.
    */
   record Find() implements LogInput {}
 
-  /** Another member sends a snapshot: as good as entries, to know that somebody leads. */
+  /** Another member is sending a snapshot, which, like entries, shows that there is a master. */
   record Fed(MemberId by) implements LogInput {}
 
-  /** Whether the store takes what needs room. */
+  /** Reports whether the store accepts writes that need space. */
   record Room(boolean has) implements LogInput {}
 
-  /** Something to be committed; only a serving master is asked. */
+  /** A proposal, which only a serving master accepts. */
   record Propose(LogEntry.Content content) implements LogInput {}
 
-  /** A member without a vote gets the log from now on, or not any more. */
+  /** Starts or stops replication to a non-voting member. */
   record Learner(MemberId member, boolean wanted) implements LogInput {}
 
   /** The effect with that ticket is on disk, and so are all before it. */
   record Persisted(long ticket) implements LogInput {}
 
-  /** A snapshot of another member's state, at a position, has replaced the state; on disk. */
+  /** A snapshot has durably replaced the state. */
   record SnapshotInstalled(Position position, Membership membership) implements LogInput {}
 
-  /** The log up to an index, which is applied, was dropped. */
+  /** The applied entries up to an index were trimmed from the log. */
   record Compacted(long index) implements LogInput {}
 
   /**
-   * Another voter is to lead, whichever shows that it is there and has the log: something is wrong
-   * here that the log does not know of. If none does, this one goes on.
+   * Hand over to any responsive, up-to-date voter, because of a local problem that the log cannot
+   * see. If there is none, this member stays master.
    */
   record HandOver() implements LogInput {}
 
-  /** Stop taking proposals; hand the lease over as soon as that voter has everything. */
+  /** Stop accepting proposals, and hand the lease to the given voter once it has caught up. */
   record Transfer(MemberId to) implements LogInput {}
 }

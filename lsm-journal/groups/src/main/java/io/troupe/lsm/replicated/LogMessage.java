@@ -2,76 +2,76 @@ package io.troupe.lsm.replicated;
 
 import java.util.List;
 
-/** What members send each other. Any of them may be lost, doubled, late or out of order. */
+/** A message of the log protocol. Messages may be lost, duplicated, delayed or reordered. */
 public sealed interface LogMessage {
 
-  /** The epoch that the sender speaks for. */
+  /** The epoch that the message belongs to. */
   long epoch();
 
   /** Asks for the promise to refuse all older epochs. */
   record Prepare(long epoch) implements LogMessage {}
 
   /**
-   * The promise is on disk.
+   * Confirms that the promise is on disk.
    *
-   * @param last where the member's log ends
-   * @param votes whether the member does by that log, and so could be master itself
+   * @param last the member's last log position
+   * @param votes whether the member is a voter according to its log, and so could become master
    */
   record Promised(long epoch, Position last, boolean votes) implements LogMessage {}
 
   /**
-   * Neither promised nor taken.
+   * Rejects a request because of an existing promise.
    *
-   * @param promised the epoch that the member has promised, which is newer
+   * @param promised the epoch that the member has promised
    */
   record Refused(long epoch, long promised) implements LogMessage {}
 
-  /** Asks the member with the longest log for what comes after a position. */
+  /** Requests the entries after a position from the member with the most up-to-date log. */
   record Fetch(long epoch, Position after) implements LogMessage {}
 
-  /** The answer: entries after that position. */
+  /** The reply to a {@link Fetch}: the entries after the requested position. */
   record Fetched(long epoch, Position after, List<LogEntry> entries) implements LogMessage {}
 
   /**
-   * Entries of the master.
+   * Replicates entries, like Raft's AppendEntries.
    *
-   * @param after the position in front of the first of them
-   * @param committed how far the master has committed
+   * @param after the position before the first entry
+   * @param committed the master's commit index
    */
   record Append(long epoch, Position after, List<LogEntry> entries, long committed)
       implements LogMessage {}
 
   /**
-   * The log is on disk and equal to the master's up to an index.
+   * Acknowledges that the log is durable and matches the master's up to an index.
    *
-   * @param committed how far the member knows it to be committed
-   * @param room whether the member's store takes what needs room
+   * @param committed the member's commit index
+   * @param room whether the member's store accepts writes that need space
    */
   record Appended(long epoch, long match, long committed, boolean room) implements LogMessage {}
 
   /**
-   * Nothing can be committed without the member: it is to take what it lacks, even if its store is
-   * nearly full.
+   * Asks a member to catch up even if its store is nearly full, because nothing can be committed
+   * without it.
    */
   record Needed(long epoch) implements LogMessage {}
 
   /**
-   * The member does not have the position that an Append or a Fetch builds on.
+   * Reports that the log lacks the position that an Append or Fetch builds on.
    *
-   * @param tryAfter an index up to which it may be equal
+   * @param tryAfter an index up to which the logs may match
    */
   record Mismatch(long epoch, long tryAfter) implements LogMessage {}
 
   /**
-   * Asks whether there is a master: the sender would prepare that epoch otherwise. A master answers
-   * by an Append.
+   * A pre-vote request: asks whether there is a master before the sender prepares the epoch. A
+   * master replies with an Append.
    */
   record AskMaster(long epoch) implements LogMessage {}
 
   /**
-   * The member knows of no master.
+   * Grants a pre-vote: the member knows of no master.
    *
-   * @param epoch that was asked about
+   * @param epoch the epoch of the request
    * @param promised the epoch that the member has promised
    */
   record NoMaster(long epoch, long promised) implements LogMessage {}

@@ -1,10 +1,10 @@
 package io.troupe.lsm.replicated;
 
 /**
- * How a log behaves.
+ * Timing and flow control of a replicated log.
  *
- * @param retryNanos after how long something unanswered is sent again
- * @param window how many entries may be on their way to a member
+ * @param retryNanos retransmission interval
+ * @param window maximum number of entries in flight to a member
  */
 public record LogSettings(long retryNanos, int window) {
 
@@ -17,8 +17,8 @@ public record LogSettings(long retryNanos, int window) {
   }
 
   /**
-   * After how long a disk, a master or a member counts as one that does not answer. Nothing is lost
-   * when it answers after all.
+   * The time after which a disk, master or member counts as unresponsive. A later response does no
+   * harm.
    */
   long patienceNanos() {
     return PATIENCE * retryNanos;

@@ -4,12 +4,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a member has on disk or on its way there, and the effects that it wants. */
+/** A member's log state, including pending writes, and the effects that it has queued. */
 final class LogState {
 
-  /**
-   * Something that was handed to the disk; entries that were cut since are not counted any more.
-   */
+  /** A submitted disk write. Entries that were truncated since do not count towards it. */
   private static final class Write {
     final long ticket;
     final long at;
@@ -34,10 +32,10 @@ final class LogState {
   private long promiseTicket;
   private long persisted;
 
-  /** When the input came that is being worked at. */
+  /** The time of the current input. */
   private long now;
 
-  /** Whether the store takes what needs room. */
+  /** Whether the store accepts writes that need space. */
   private boolean room = true;
 
   LogState(MemberId self, LogSettings settings, Outline outline, long promised, long committed) {
@@ -49,12 +47,12 @@ final class LogState {
     this.durable = outline.lastIndex();
   }
 
-  /** The newest epoch that was promised, on disk or on its way there. */
+  /** The highest promised epoch, which may not be on disk yet. */
   long promised() {
     return promised;
   }
 
-  /** Whether that promise, whomever it was given, is on disk. */
+  /** Whether the latest promise is on disk. */
   boolean promiseOnDisk() {
     return promiseTicket <= persisted;
   }
@@ -77,7 +75,9 @@ final class LogState {
     now = nanos;
   }
 
-  /** Whether the disk has not answered for so long that others have to do without this member. */
+  /**
+   * Whether a write has been pending for so long that the group must continue without this member.
+   */
   boolean isStuck() {
     return !writes.isEmpty() && now - writes.peek().at > settings.patienceNanos();
   }
@@ -117,15 +117,15 @@ final class LogState {
     return promiseTicket;
   }
 
-  /** Adds an entry of the member's own. */
+  /** Appends an entry that this member created. */
   void append(LogEntry entry) {
     outline.append(entry);
     persist(entry.index(), List.of(entry));
   }
 
   /**
-   * Takes over entries that follow a position which the log has: keeps those that it has, removes
-   * what contradicts, adds the rest.
+   * Appends a peer's entries after a matching position, skipping known entries and truncating
+   * conflicting ones.
    */
   void takeOver(List<LogEntry> entries) {
     int known = 0;
@@ -160,7 +160,7 @@ final class LogState {
     }
   }
 
-  /** Entries up to an index are committed; those on disk are told. */
+  /** Advances the commit index, but not beyond the entries on disk. */
   void commit(long index) {
     long upTo = Math.min(index, durable);
     if (upTo > committed) {
@@ -169,7 +169,7 @@ final class LogState {
     }
   }
 
-  /** The state at a position was installed. */
+  /** Records that a snapshot was installed. */
   void installed(Position position, Membership membership) {
     if (outline.has(position)) {
       outline.compact(position.index());

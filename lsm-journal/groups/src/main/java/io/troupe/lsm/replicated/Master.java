@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The member that writes the log in its epoch. */
+/** The master role of the log protocol: appends, replicates and commits entries in one epoch. */
 final class Master {
 
   private final LogState state;
@@ -21,34 +21,35 @@ final class Master {
   private @Nullable MemberId successor;
   private boolean released;
 
-  /** When it last looked for a member that has room, since it has none itself. */
+  /** When the followers were last probed for free space. */
   private long soughtAt;
 
   private boolean seeking;
 
-  /** When it was told to look for any other member, if it still does. */
+  /** The start of a pending hand-over to any other member. */
   private Optional<Long> leavingSince = Optional.empty();
 
-  /** When this member had room last. */
+  /** When this member last had free space. */
   private long hadRoomAt;
 
-  /** How often it looks until nobody is expected to take over. */
+  /** The number of probes after which no member is expected to take over. */
   private static final int LOOKS = 3;
 
-  /** How far the log was committed when it last got on, or had nothing to do. */
+  /** The commit index when the log last made progress or was idle. */
   private long gotTo;
 
   private long gotOnAt;
 
-  /** It did not get on, and still has not committed everything. */
+  /** Whether commits stalled and some entries are still uncommitted. */
   private boolean stalled;
 
-  /** An entry that was added for those in front of it. */
+  /** The index of the barrier last appended by {@link #push}. */
   private long pushed;
 
   Master(LogState state, long epoch, long now) {
     this.state = state;
-    this.soughtAt = now; // one that has just got the lease for its room does not give it back
+    // a member that just got the lease for its space must not return it at once
+    this.soughtAt = now;
     this.gotOnAt = now;
     this.hadRoomAt = now;
     this.epoch = epoch;
@@ -66,7 +67,7 @@ final class Master {
     return serving;
   }
 
-  /** How far a member has come; empty when it is none. */
+  /** The index up to which a member's log matches; empty if it is not a follower. */
   Optional<Long> match(MemberId member) {
     return Optional.ofNullable(others.get(member)).map(progress -> progress.match);
   }
@@ -102,7 +103,10 @@ final class Master {
     shipAll(now);
   }
 
-  /** Who could go on best without this member: it has the most, and has room if it can be. */
+  /**
+   * The best successor: a nearly up-to-date voter, preferably with space, and then with the most
+   * entries.
+   */
   Optional<MemberId> successor() {
     return successor(progress -> true);
   }
@@ -130,7 +134,7 @@ final class Master {
     handOver();
   }
 
-  /** Asks all: one that died may have had everything, too. */
+  /** Starts a hand-over by probing all followers, since an up-to-date one may be dead. */
   void onHandOver(long now) {
     if (serving && successor == null && leavingSince.isEmpty()) {
       leavingSince = Optional.of(now);
@@ -138,7 +142,7 @@ final class Master {
     }
   }
 
-  /** Hands over to a voter that has answered since, or gives up. */
+  /** Hands over to a voter that has replied since the probe, or cancels after the timeout. */
   private void leave(long now) {
     if (leavingSince.isEmpty()) {
       return;
@@ -161,7 +165,7 @@ final class Master {
     }
     boolean further = appended.match() > progress.match;
     if (further || appended.match() == state.outline.lastIndex()) {
-      progress.owesSince = now; // one that lacks much answers, too, and gets no further
+      progress.owesSince = now; // a member that lags far also replies, but without progress
     }
     progress.matched(appended.match());
     progress.committed = Math.max(progress.committed, appended.committed());
@@ -169,7 +173,8 @@ final class Master {
     progress.heardAt = now;
     progress.room = appended.room();
     advance();
-    if (further || progress.room) { // else it is sent at times: the member may refuse it each time
+    if (further || progress.room) {
+      // otherwise retry on ticks, since a full member may refuse every time
       ship(from, progress, now);
     }
   }
@@ -189,7 +194,7 @@ final class Master {
     advance();
   }
 
-  /** Sends again what nobody answered, and how far the log is committed. */
+  /** Retransmits unacknowledged entries and the commit index. */
   void onTick(long now) {
     others.forEach(
         (member, progress) -> {
@@ -199,8 +204,9 @@ final class Master {
               if (progress.next <= state.outline.lastIndex() && takesSnapshot(progress)) {
                 ship(member, progress, now);
               } else {
-                // The snapshot that it was to get ended here, but it may have got none, or an
-                // older one: it is asked, as nobody else would until something is proposed.
+                // The follower's snapshot should have reached the end of the log, but it may have
+                // received an older one or none. Probe it, since nothing else would before the next
+                // proposal.
                 tell(member, progress, now);
               }
             } else if (progress.committed < state.committed()) {
@@ -217,11 +223,10 @@ final class Master {
   }
 
   /**
-   * Whether what needs room can be committed: a majority has to have some. Who says nothing counts
-   * as long as nobody is known to have none: else it would be a slow disk that is taken for a full
-   * one.
+   * Whether a majority has space for new data. Silent members count unless some member is known to
+   * be full, so that a slow disk is not mistaken for a full one.
    *
-   * @param own whether this member has
+   * @param own whether this member has space
    */
   boolean hasRoom(boolean own) {
     Membership membership = state.outline.membership();
@@ -245,9 +250,9 @@ final class Master {
   }
 
   /**
-   * The disks of a majority have become full behind something that needs room, and do not take it
-   * alone. Since no more of that is proposed now, they can afford it: they take it with an entry
-   * that needs none. Else what frees room would wait behind it.
+   * Appends a barrier if a majority became full while entries that need space were in flight. Full
+   * followers accept those only together with an entry that needs none, and can afford them since
+   * no more are proposed. Without the barrier, deletes would wait behind them.
    */
   private void push(long now) {
     long last = state.outline.lastIndex();
@@ -257,10 +262,7 @@ final class Master {
     }
   }
 
-  /**
-   * Nothing is committed for some time: each voter that lacks something is needed, also one whose
-   * disk is nearly full.
-   */
+  /** Asks all lagging voters, even nearly full ones, to catch up if commits have stalled. */
   private void askForRest(long now) {
     long last = state.outline.lastIndex();
     if (state.committed() == last) {
@@ -281,7 +283,7 @@ final class Master {
     }
   }
 
-  /** The disk does not answer, and the others have what it lacks: they go on without it. */
+  /** Releases the lease if the local disk hangs and a majority has entries that it lacks. */
   private void yieldIfStuck() {
     if (!released && state.isStuck() && onMajority(0) > state.durable()) {
       released = true;
@@ -290,15 +292,16 @@ final class Master {
   }
 
   /**
-   * What needs room is refused here: a member that has some, and everything, is to be master, if a
-   * majority can follow it. Members that had none are asked whether they have some now.
+   * Hands over to an up-to-date member with space if this one is full and a majority is not. Also
+   * probes whether full members have space again.
    */
   private void seekRoom(long now) {
     hadRoomAt = state.hasRoom() ? now : hadRoomAt;
     boolean late = now - soughtAt >= state.settings.patienceNanos();
     if (seeking && successor != null) {
       if (late) {
-        onTransfer(state.self); // it has gone, and nothing could be changed meanwhile
+        // cancel: the successor is unresponsive, and the transfer blocks proposals
+        onTransfer(state.self);
       }
     } else if (serving && successor == null && !(state.hasRoom() && hasRoom(true))) {
       if (late) {
@@ -315,7 +318,7 @@ final class Master {
     }
   }
 
-  /** Whether one that has room is likely to take over soon. */
+  /** Whether a member with space is likely to take over soon. */
   boolean handsOverForRoom() {
     return serving
         && state.now() - hadRoomAt < LOOKS * state.settings.patienceNanos()
@@ -326,7 +329,7 @@ final class Master {
     return progress.room && progress.heardAt > since;
   }
 
-  /** Tells somebody who asked that this member leads. */
+  /** Replies to a pre-vote request with a heartbeat. */
   void answer(MemberId asker) {
     shipTo(asker, state.outline.last(), state.outline.lastIndex());
   }
@@ -356,7 +359,7 @@ final class Master {
     return Optional.empty();
   }
 
-  /** Whoever has to get the log does. */
+  /** Sets the followers to the other voters and the learners. */
   private void follow(long now) {
     Set<MemberId> wanted = new TreeSet<>(state.outline.membership().voters());
     wanted.addAll(learners);
@@ -393,14 +396,14 @@ final class Master {
   }
 
   /**
-   * Whether it needs none, or has room for one. Else a snapshot would be kept here for as long as
-   * its disk is full, until this one is full, too.
+   * Whether the follower needs no snapshot, has space for one, or is needed for progress. A full
+   * follower would otherwise pin a snapshot here until this disk fills up too.
    */
   private boolean takesSnapshot(Progress progress) {
     return progress.next > state.outline.base().index() || progress.room || stalled;
   }
 
-  /** Sends no entry, but where the log ends and how far it is committed. */
+  /** Sends an empty append with the last position and the commit index. */
   private void tell(MemberId to, Progress progress, long now) {
     progress.at = now;
     shipTo(to, state.outline.last(), state.outline.lastIndex());
@@ -411,8 +414,8 @@ final class Master {
   }
 
   /**
-   * Commits what a majority of the voters has on disk, from the barrier on: that an older entry is
-   * on a majority does not mean yet that no other can take its place.
+   * Commits the entries that are durable on a majority, once that includes the barrier. An entry of
+   * an older epoch can be overwritten even if a majority has it.
    */
   private void advance() {
     Membership membership = state.outline.membership();
@@ -432,7 +435,7 @@ final class Master {
     handOver();
   }
 
-  /** Up to where a majority of the voters has the log, if this member has it up to an index. */
+  /** The highest index on a majority of the voters, given this member's own index. */
   private long onMajority(long own) {
     long[] matches =
         state.outline.membership().voters().stream()

@@ -1,6 +1,6 @@
 package io.troupe.lsm.replicated;
 
-/** A member of a group; never used again for another one. */
+/** Identifies a member of a group. Ids are never reused. */
 public record MemberId(String value) implements Comparable<MemberId> {
 
   public MemberId {

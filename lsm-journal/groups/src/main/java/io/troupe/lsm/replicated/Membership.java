@@ -6,10 +6,11 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Who votes. It changes by one member at a time, so that any two majorities in a row overlap.
+ * The voters of a group. They change one at a time, so that majorities of consecutive memberships
+ * overlap.
  *
- * @param view counts the memberships of a group from 1 on; 0: of a member that joins and has not
- *     learned yet who votes
+ * @param view the membership's number, starting at 1; 0 on a joining member that has not yet
+ *     learned the voters
  */
 public record Membership(int view, Set<MemberId> voters) {
 
@@ -20,41 +21,44 @@ public record Membership(int view, Set<MemberId> voters) {
     voters = Collections.unmodifiableSet(new TreeSet<>(voters)); // in the same order everywhere
   }
 
-  /** The first of a group. */
+  /** Creates a group's initial membership. */
   public Membership(Set<MemberId> voters) {
     this(1, voters);
   }
 
-  /** The first of a group. */
+  /** Returns a group's initial membership. */
   public static Membership of(MemberId... voters) {
     return new Membership(Set.of(voters));
   }
 
-  /** The next one, with one voter more. */
+  /** Returns the next membership, with a voter added. */
   public Membership with(MemberId voter) {
     var more = new TreeSet<MemberId>(voters);
     more.add(voter);
     return new Membership(view + 1, more);
   }
 
-  /** The next one, with one voter less. Somebody has to be left. */
+  /** Returns the next membership, with a voter removed. At least one must remain. */
   public Membership without(MemberId voter) {
     var fewer = new TreeSet<MemberId>(voters);
     fewer.remove(voter);
     return new Membership(view + 1, fewer);
   }
 
-  /** The next one, with the same voters: who was to get a vote at its number gets none. */
+  /**
+   * Returns the next membership with the same voters, which rules out promoting a learner under
+   * that number.
+   */
   public Membership again() {
     return new Membership(view + 1, voters);
   }
 
-  /** Whether the voters for which it is true are a majority. */
+  /** Whether a majority of the voters satisfies the predicate. */
   public boolean majority(Predicate<MemberId> test) {
     return 2 * voters.stream().filter(test).count() > voters.size();
   }
 
-  /** Whether it follows another one, from which it differs by at most one voter. */
+  /** Whether this membership directly follows the other and differs by at most one voter. */
   boolean isNextTo(Membership other) {
     var difference = new TreeSet<MemberId>(voters);
     difference.addAll(other.voters);

@@ -4,9 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a member knows of its own log without looking into it: the epoch of each entry, as runs, and
- * the entries that changed the membership. Its size grows with the number of masters and changes,
- * not with that of entries.
+ * An in-memory summary of a log: the epochs of its entries as runs, and its membership changes. Its
+ * size grows with the number of masters and changes, not of entries.
  */
 public final class Outline {
 
@@ -20,9 +19,9 @@ public final class Outline {
   private long last;
 
   /**
-   * A log that begins behind a position, up to which its effects are in the state.
+   * Creates an empty log after a position that the state already reflects.
    *
-   * @param membership who votes at that position
+   * @param membership the membership at that position
    */
   public Outline(Position base, Membership membership) {
     this.base = base;
@@ -30,7 +29,7 @@ public final class Outline {
     changes.add(new Change(base.index(), membership));
   }
 
-  /** What lies at or before it is not in the log any more, or never was. */
+  /** The position before the first retained entry. */
   public Position base() {
     return base;
   }
@@ -48,12 +47,12 @@ public final class Outline {
     return changes.getLast().membership();
   }
 
-  /** The index of the entry that brought it. */
+  /** The index of the entry with the newest membership. */
   long membershipIndex() {
     return changes.getLast().index();
   }
 
-  /** The membership that counts at an index, not before the base. */
+  /** The membership in effect at an index, which must not precede the base. */
   Membership membershipAt(long index) {
     for (int i = changes.size() - 1; i > 0; i--) {
       if (changes.get(i).index() <= index) {
@@ -63,7 +62,7 @@ public final class Outline {
     return changes.getFirst().membership();
   }
 
-  /** The epoch of an entry from the base to the last one. */
+  /** The epoch at an index between the base and the last entry. */
   long epochAt(long index) {
     if (index == base.index()) {
       return base.epoch();
@@ -80,14 +79,14 @@ public final class Outline {
     throw new IllegalStateException("entry " + index + " is in no run");
   }
 
-  /** Whether the log has the entry of that position, or its base. */
+  /** Whether the position is that of an entry or of the base. */
   public boolean has(Position position) {
     return position.index() >= base.index()
         && position.index() <= last
         && epochAt(position.index()) == position.epoch();
   }
 
-  /** The first index of the run of entries with the epoch of one of them. */
+  /** The first index with the same epoch as the given entry. */
   long firstOfEpochAt(long index) {
     long first = base.index() + 1;
     for (Run run : runs) {
@@ -126,7 +125,7 @@ public final class Outline {
     changes.removeIf(change -> change.index() >= from);
   }
 
-  /** Forgets the entries up to one of them. */
+  /** Drops the entries up to and including an index. */
   void compact(long index) {
     Membership membership = membershipAt(index);
     base = new Position(epochAt(index), index);
@@ -140,7 +139,7 @@ public final class Outline {
     changes.addFirst(new Change(index, membership));
   }
 
-  /** The log of another member replaces this one, up to a position. */
+  /** Discards the log and restarts it after a snapshot's position. */
   void reset(Position position, Membership membership) {
     runs.clear();
     changes.clear();

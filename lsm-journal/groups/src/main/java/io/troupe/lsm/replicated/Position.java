@@ -3,11 +3,11 @@ package io.troupe.lsm.replicated;
 import java.util.Comparator;
 
 /**
- * Where a log ends. Of two logs the one whose position is greater has all that may have been
- * acknowledged: the epoch of the last entry counts first, then how many entries there are.
+ * A log position, ordered by epoch and then by index. Of two logs, the one that ends at the greater
+ * position has every entry that may have been acknowledged.
  *
- * @param epoch of the entry at the index; 0 in front of the first
- * @param index of the entry, from 1 on; 0 in front of the first
+ * @param epoch the entry's epoch; 0 before the first entry
+ * @param index the entry's index, starting at 1; 0 before the first entry
  */
 public record Position(long epoch, long index) implements Comparable<Position> {
 

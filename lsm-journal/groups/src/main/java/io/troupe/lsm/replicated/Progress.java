@@ -1,29 +1,29 @@
 package io.troupe.lsm.replicated;
 
-/** What a master knows of another member. */
+/** The master's replication state for one follower. */
 final class Progress {
-  /** The member has everything up to here, on disk. */
+  /** The highest index known to be durable on the follower. */
   long match;
 
-  /** What is to be sent next. */
+  /** The next index to send. */
   long next;
 
-  /** How far the member knows the log to be committed. */
+  /** The follower's commit index. */
   long committed;
 
-  /** When something was last sent, or an answer came. */
+  /** The time of the last send or reply. */
   long at;
 
-  /** When an answer came, if one did. */
+  /** The time of the last reply. */
   long heardAt;
 
-  /** Since when it has not answered, where there is something to answer. */
+  /** Since when the follower has had unacknowledged entries without progress. */
   long owesSince;
 
-  /** Whether the member said last that it has room. */
+  /** Whether the follower last reported free space. */
   boolean room = true;
 
-  /** Where sending began, while it is not known how much the member has. */
+  /** The index after which sending started, used while the follower's position is unknown. */
   private long start;
 
   Progress(long after, long now) {
@@ -33,26 +33,26 @@ final class Progress {
     startAfter(after);
   }
 
-  /** Sending begins behind an index, or behind what the member is known to have. */
+  /** Restarts sending after the given index or the match index, whichever is higher. */
   void startAfter(long index) {
     start = Math.max(match, index);
     next = start + 1;
   }
 
-  /** What may be on its way at most reaches to here. */
+  /** The highest index that may be in flight. */
   long limit(int window) {
     return Math.max(match, start) + window;
   }
 
-  /** Sends again what is not answered. */
+  /** Rewinds to retransmit unacknowledged entries. */
   void again() {
     startAfter(start);
   }
 
   /**
-   * Less than it has said before, where its disk was restored from a backup: it would refuse all
-   * that is sent for ever, and count for entries that it lacks. Where the answer is merely late its
-   * next one puts that right.
+   * Lowers the match index, as needed when the follower's disk was restored from a backup.
+   * Otherwise it would reject all appends forever, and be counted for entries that it lacks. If its
+   * reply was merely delayed, the next one corrects the index.
    */
   void hasAtMost(long index, long now) {
     if (index < match) {

@@ -11,11 +11,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member on its way to be master of an epoch: it collects the promises of a majority, then the
- * longest log among them.
+ * A candidate for master of an epoch. It collects promises from a majority, and then fetches the
+ * most up-to-date log among them.
  *
- * <p>Nobody serves meanwhile. So who lacks much gives the lease to one that does not, and who is
- * asked for entries and does not answer counts no more: any majority will do.
+ * <p>The group has no master meanwhile. A candidate that lags far therefore passes the lease to a
+ * member that does not. A member that does not answer fetches is ignored, since any majority will
+ * do.
  */
 final class Recovery {
 
@@ -29,7 +30,7 @@ final class Recovery {
   private boolean copies;
   private final Map<MemberId, LogMessage.Promised> promises = new TreeMap<>();
 
-  /** Who did not send entries in time: it is gone, or has a snapshot to send. */
+  /** Members that did not send entries in time, because they are down or must send a snapshot. */
   private final Set<MemberId> slow = new HashSet<>();
 
   private int unanswered;
@@ -37,16 +38,16 @@ final class Recovery {
   private boolean ownOnDisk;
   private @Nullable MemberId source;
   private @Nullable MemberId equalTo;
-  private long equalUpTo; // this log and that of equalTo are equal up to here
+  private long equalUpTo; // this log matches that member's up to here
   private Membership asked;
   private long askedAfter;
   private long askedAt;
 
   /**
-   * Begins.
+   * Promises the epoch locally and sends the prepare requests.
    *
-   * @param leased whether it has a lease to give to another one
-   * @param copies whether it keeps that for a while, however much it lacks
+   * @param leased whether the candidate holds a lease that it could pass on
+   * @param copies whether it keeps the lease for a while, however far it lags
    */
   Recovery(LogState state, long epoch, boolean leased, boolean copies, long now) {
     this.state = state;
@@ -94,7 +95,7 @@ final class Recovery {
     slow.remove(from);
   }
 
-  /** The state of the source was installed, or something else. */
+  /** Restarts fetching after a snapshot from any member was installed. */
   void onInstalled() {
     source = null;
     equalTo = null;
@@ -108,21 +109,25 @@ final class Recovery {
       if (silent != null && ++unanswered >= MAX_UNANSWERED) {
         unanswered = 0;
         slow.add(silent);
-        promises.remove(silent); // counts again when it says so once more
+        promises.remove(silent); // counts again if it repeats its promise
       }
       source = null;
       equalTo = null;
       prepare();
     }
     if (state.isStuck() && !promises.isEmpty()) {
-      release(longest(LogMessage.Promised::votes)); // the others' disks answer, this one does not
+      release(longest(LogMessage.Promised::votes)); // only the local disk hangs
     }
   }
 
-  /** Goes on; true when this member has what a majority has, and may be master. */
+  /**
+   * Takes the next step. Returns true once this log is as up to date as a majority's, so the member
+   * may become master.
+   */
   boolean isComplete(long now) {
     Membership membership = state.outline.membership();
-    // Its own is not needed for the majority; but it would take this epoch again after a crash.
+    // The candidate's own promise must be durable even if the majority does not need it. Otherwise
+    // it could reuse the epoch after a crash.
     if (!ownOnDisk || !membership.majority(member -> hasPromised(member))) {
       prepareNew(membership);
       return false;
@@ -142,7 +147,9 @@ final class Recovery {
     return false;
   }
 
-  /** To copy so much would take a while, and there is one that has it. */
+  /**
+   * Passes the lease to an up-to-date voter if catching up would take long. Returns whether it did.
+   */
   private boolean isHandedOver() {
     if (copies) {
       return false;
@@ -157,7 +164,7 @@ final class Recovery {
     return complete.isPresent() && release(complete);
   }
 
-  /** Once; true when it did. */
+  /** Releases the lease at most once. Returns whether this call did. */
   private boolean release(Optional<MemberId> to) {
     boolean now = leased && !released;
     if (now) {
@@ -203,7 +210,7 @@ final class Recovery {
     }
   }
 
-  /** The log that was taken over may have brought other voters. */
+  /** Repeats the prepare phase if the fetched entries changed the membership. */
   private void prepareNew(Membership membership) {
     if (!membership.equals(asked)) {
       prepare();

@@ -5,40 +5,40 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's part in a replicated log, as a pure state machine: {@link LogInput inputs} with the
- * time go in, {@link LogEffect effects} in their order come out. For one thread.
+ * One member's side of a replicated log, as a pure, single-threaded state machine that turns
+ * timestamped {@link LogInput inputs} into ordered {@link LogEffect effects}.
  *
- * <p><b>How it works.</b> Whoever holds the group's lease becomes master. It takes an epoch that is
- * higher than any it has seen and asks all voters for the promise to refuse older ones; they put
- * the promise on disk before they give it. Once a majority has promised it takes over the longest
- * log among them, by the {@link Position} of its end, adds an entry of its own epoch, the barrier,
- * and when that is on a majority it serves. From then on an entry is committed when a majority has
- * it on disk: one round trip, no vote.
+ * <p><b>Protocol.</b> The holder of the group's lease becomes master. It picks an epoch above all
+ * that it has seen, and asks the voters to promise to reject older ones; they persist the promise
+ * before replying. With promises from a majority, it adopts the most up-to-date log among them, by
+ * last {@link Position}, and appends a barrier entry in its own epoch. It serves once the barrier
+ * is on a majority. From then on an entry is committed when it is durable on a majority, in one
+ * round trip.
  *
- * <p><b>Why it is safe.</b> Safety rests on promises, never on the lease or on a clock; two holders
- * of the lease only cost time.
+ * <p><b>Safety</b> depends on promises, never on the lease or a clock; two lease holders only cost
+ * time.
  *
  * <ol>
- *   <li>An epoch has at most one master: a voter promises an epoch once, and two majorities share a
- *       voter. Therefore epoch and index name an entry.
- *   <li>Logs that have an entry in common are equal up to it: entries are taken only behind a
- *       position that the log has.
- *   <li>A committed entry is in the log of each later master. The voter that the majorities of both
- *       share had the entry when it promised the later epoch, since afterwards it would have
- *       refused it; the log that the new master took over ends no earlier in the order of
- *       positions. If its last entry is of the same epoch, it is longer and so has the entry (2.);
- *       if of a later one, then that epoch's master had it, by induction.
- *   <li>An entry of an earlier epoch counts as committed only with an entry of the master's own
- *       behind it (the barrier): on a majority alone it could still be replaced by a longer log of
- *       an epoch in between.
- *   <li>A membership counts from the moment when its entry is in a log. It changes by one voter at
- *       a time, only by a master that serves and after the last change is committed, so that
- *       majorities of neighbouring memberships overlap. A candidate needs the promises of a
- *       majority of the membership that is in the log which it has taken over.
+ *   <li>An epoch has at most one master, because a voter promises it once and two majorities share
+ *       a voter. Epoch and index therefore identify an entry.
+ *   <li>Logs that share an entry are equal up to it, because entries are appended only after a
+ *       matching position.
+ *   <li>A committed entry is in the log of every later master. A voter in both majorities had the
+ *       entry when it promised the later epoch, since it would have rejected it afterwards. The
+ *       adopted log is at least as up to date as that voter's. If it ends in the entry's epoch, it
+ *       is at least as long and has the entry (2). If it ends in a later epoch, that epoch's master
+ *       had the entry, by induction.
+ *   <li>An entry of an earlier epoch is committed only by a later entry of the current master (the
+ *       barrier). Even on a majority, it could otherwise be overwritten by a log of an intermediate
+ *       epoch.
+ *   <li>A membership takes effect as soon as its entry is in a log. Only a serving master changes
+ *       it, by one voter at a time and after the previous change is committed, so majorities of
+ *       consecutive memberships overlap. A candidate needs promises from a majority of the
+ *       membership in the adopted log.
  * </ol>
  *
- * <p>The protocol is Paxos over a log; its parts are known from Viewstamped Replication (Oki and
- * Liskov, 1988) and Raft (Ongaro and Ousterhout, 2014).
+ * <p>The protocol is Paxos over a log, with elements of Viewstamped Replication (Oki and Liskov,
+ * 1988) and Raft (Ongaro and Ousterhout, 2014).
  */
 public final class ReplicatedLog {
 
@@ -50,7 +50,7 @@ public final class ReplicatedLog {
   private boolean leaseHeld;
   private boolean finding;
 
-  /** How often it got the lease since somebody led last. */
+  /** How often this member has gained the lease since the group last had a master. */
   private int leases;
 
   private long seenEpoch;
@@ -58,17 +58,16 @@ public final class ReplicatedLog {
   private long askAt = Long.MIN_VALUE;
 
   /**
-   * A member that lacks much gives the lease to one that does not. Each time after so many it
-   * begins to copy what there is: that one may never come to lead, for a reason that is not known
-   * here.
+   * A lagging member passes the lease on, but once in this many times it catches up instead. The
+   * up-to-date member may be unable to lead, for a reason unknown here.
    */
   private static final int HAND_OVERS = 10;
 
   /**
-   * A member as it starts, with what is on its disk.
+   * Creates a member from its persisted state.
    *
-   * @param promised the newest epoch that it promised; 0 if none
-   * @param applied up to where the state has the entries; not before the base of the log
+   * @param promised the highest promised epoch, or 0
+   * @param applied the last applied index, at least the log's base
    */
   public ReplicatedLog(
       MemberId self, LogSettings settings, Outline outline, long promised, long applied) {
@@ -76,7 +75,7 @@ public final class ReplicatedLog {
     this.follower = new Follower(state);
   }
 
-  /** Whether it may answer from its state, as long as it holds the lease. */
+  /** Whether this member may serve reads from its state while it holds the lease. */
   public boolean isServing() {
     return master != null && master.isServing();
   }
@@ -86,7 +85,7 @@ public final class ReplicatedLog {
     return state.committed();
   }
 
-  /** Whether its log has the entry of that position, or begins behind it. */
+  /** Whether the position is that of an entry or of the log's base. */
   public boolean has(Position position) {
     return state.outline.has(position);
   }
@@ -96,97 +95,100 @@ public final class ReplicatedLog {
     return new Position(state.outline.epochAt(index), index);
   }
 
-  /** Who votes at an index that its log has, or at its base. */
+  /** The membership in effect at an entry or at the log's base. */
   public Membership membershipAt(long index) {
     return state.outline.membershipAt(index);
   }
 
-  /** Where its log begins: what lies at or before it was dropped. */
+  /** The position before the first retained entry. */
   public Position base() {
     return state.outline.base();
   }
 
-  /** Where its log ends. */
+  /** The position of the last entry. */
   public Position last() {
     return state.outline.last();
   }
 
-  /** Who votes, as far as it knows. */
+  /** The newest membership in the log, committed or not. */
   public Membership membership() {
     return state.outline.membership();
   }
 
   /**
-   * The number of the newest membership that its log has, committed or not. The first one is no
-   * entry: who has what lies behind it has it, too, and may be about to get a vote.
+   * The number of the newest membership in the log, committed or not. The initial membership has no
+   * entry, so any non-empty log implies it; such a member may be about to become a voter.
    */
   public int newestView() {
     return Math.max(membership().view(), last().index() > 0 ? 1 : 0);
   }
 
-  /** Whose entries it takes, as far as it knows. */
+  /** The current master, as far as this member knows. */
   public Optional<MemberId> masterHint() {
     return master != null ? Optional.of(state.self) : Optional.ofNullable(follower.master());
   }
 
-  /** Whether somebody was heard a moment ago who leads. */
+  /** Whether a message from a master arrived recently. */
   public boolean hearsMaster() {
     return follower.hearsMaster();
   }
 
-  /** Whether nothing can be committed without this member, as its master says. */
+  /** Whether the master has recently reported that it cannot commit without this member. */
   public boolean isNeeded() {
     return follower.isNeeded();
   }
 
   /**
-   * Whether the disk has not answered for some time: such a member must not be master, if another
-   * one can be.
+   * Whether the disk has been unresponsive for so long that another member should be master if
+   * possible.
    */
   public boolean isStuck() {
     return state.isStuck();
   }
 
-  /** Whether what needs room can be committed if this member has some, as far as it knows. */
+  /** Whether a majority is believed to have space, assuming that this member has. */
   public boolean othersHaveRoom() {
     return master == null || master.hasRoom(true);
   }
 
-  /** Whether another member, which has room, is about to be master instead of this one. */
+  /** Whether a member with space is about to take over as master. */
   public boolean handsOverForRoom() {
     return master != null && master.handsOverForRoom();
   }
 
-  /** Whether it is about to be master, and still finds out what is committed. */
+  /** Whether this member is becoming master and still determining what is committed. */
   public boolean isRecovering() {
     return recovery != null;
   }
 
-  /** How far the log is committed, as the master said last or as it is known here. */
+  /** The higher of the local commit index and the one that the master last reported. */
   public long committedByMaster() {
     return Math.max(follower.masterCommitted(), committed());
   }
 
-  /** Of a master: who could go on best without it. */
+  /** The member best suited to take over, if this member is master. */
   public Optional<MemberId> successor() {
     return master == null ? Optional.empty() : master.successor();
   }
 
-  /** How far another member has come; empty when this one is not master or does not feed it. */
+  /**
+   * The index up to which a member's log matches; empty unless this member is master and replicates
+   * to it.
+   */
   public Optional<Long> match(MemberId member) {
     return master == null ? Optional.empty() : master.match(member);
   }
 
-  /** Whether a snapshot of that position would bring anything new. */
+  /** Whether a snapshot at the position is ahead of the commit index. */
   public boolean wantsSnapshot(Position position) {
     return position.index() > state.committed();
   }
 
   /**
-   * Something happened.
+   * Processes an input.
    *
-   * @param nowNanos of a clock that never goes back
-   * @return what is to be done, in this order
+   * @param nowNanos the time of a monotonic clock
+   * @return the effects to execute, in order
    */
   public List<LogEffect> on(LogInput input, long nowNanos) {
     state.now(nowNanos);
@@ -372,8 +374,8 @@ public final class ReplicatedLog {
   }
 
   /**
-   * A master that has nothing to say is silent, and a member that was started a moment ago wants to
-   * know what it has missed.
+   * Asks the voters for the master. An idle master is silent, so a restarted member would not learn
+   * what it missed.
    */
   private void askWhoLeads() {
     for (MemberId voter : membership().voters()) {
@@ -426,7 +428,7 @@ public final class ReplicatedLog {
     }
   }
 
-  /** The epoch that this member speaks for; 0 when it is a follower. */
+  /** The epoch in which this member is candidate or master; 0 for a follower. */
   private long epoch() {
     if (recovery != null) {
       return recovery.epoch();

@@ -4,8 +4,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * A member without the lease that would like to find out what is committed. It asks first whether
- * anybody knows of a master: to prepare an epoch deposes one that is well.
+ * A pre-vote by a member without the lease that wants to determine what is committed. It first asks
+ * whether any voter knows a master, because preparing an epoch would depose a healthy one.
  */
 final class Search {
 

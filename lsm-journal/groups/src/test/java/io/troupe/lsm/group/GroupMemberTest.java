@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A group of one over a store with its threads. */
+/** Tests a single-member group on a real store with real threads. */
 class GroupMemberTest {
 
   private static final MemberId SELF = new MemberId("a");
@@ -130,7 +130,7 @@ class GroupMemberTest {
             .orTimeout(10, TimeUnit.SECONDS)
             .join();
 
-    assertThat(index).isEqualTo(2); // behind the barrier
+    assertThat(index).isEqualTo(2); // after the barrier
     assertThat(store.get(files, key)).hasValue(new byte[] {2});
     assertThat(onMember(GroupMember::applied)).isEqualTo(2);
   }

@@ -23,7 +23,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** A group that ended goes with all that it had, whenever the power fails. */
+/** Tests that removing a group deletes all its data, with a power failure at any point. */
 class GroupRemovalTest {
 
   private static final GroupId GROUP = new GroupId(5);
@@ -32,7 +32,7 @@ class GroupRemovalTest {
   private static final Membership FIRST = Membership.of(SELF);
   private static final GroupSettings SETTINGS = GroupSettings.of(GROUP, SELF, SimState.RANGES);
 
-  /** A store with a group that has something of everything, between others. */
+  /** Creates a store with a group that has every kind of record, between two other groups. */
   private static SimDisk filled(long seed) throws IOException {
     var disk = new SimDisk(seed, 1L << 30);
     try (SimStore store = SimStore.open(disk)) {
@@ -62,7 +62,7 @@ class GroupRemovalTest {
     return disk.afterPowerLoss();
   }
 
-  /** The groups that an index of the groups has keys of. */
+  /** The ids of the groups that have keys in an index. */
   private static Set<Long> groupsIn(SimStore store, String index) {
     Set<Long> found = new HashSet<>();
     try (Snapshot now = store.snapshot();
@@ -94,7 +94,7 @@ class GroupRemovalTest {
     assertThat(outside(store)).hasSize(7);
   }
 
-  /** Removes with a power failure within; true when there was none. */
+  /** Removes the group with a scheduled power failure, and returns whether it finished first. */
   private static boolean removed(SimDisk disk, long within) throws IOException {
     SimStore store = SimStore.open(disk);
     disk.losePowerAt(disk.operations() + within);
@@ -142,7 +142,7 @@ class GroupRemovalTest {
     assertThat(half).isPositive();
   }
 
-  /** Whether the group is there; if so, all of it. */
+  /** Returns whether the group loads, and if so asserts that it is complete. */
   private static boolean loads(SimStore store) {
     Loaded loaded;
     try {
@@ -167,7 +167,7 @@ class GroupRemovalTest {
 
       GroupStart.remove(store, GROUP, SimState.RANGES);
 
-      assertThat(inside(store)).hasSize(1); // somebody else's by now
+      assertThat(inside(store)).hasSize(1); // the key has another owner by now
     }
   }
 

@@ -18,17 +18,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group over real engines on simulated disks, in one thread: a network that loses, doubles and
- * reorders, power that fails, disks that are full, leases that several believe to hold, changing
- * membership, members that are cut off, and logs so short that those need a snapshot. Storms and
- * quiet times take turns: in a storm alone nothing would get done that could be lost.
+ * Simulates a group of real engines on simulated disks, in one thread. Faults include lost,
+ * duplicated and reordered messages, power failures, full disks, several simultaneous lease
+ * holders, membership changes and partitions. Logs are so short that isolated members need
+ * snapshots. Fault phases alternate with quiet ones, so that data gets committed that could be
+ * lost.
  */
 final class GroupSim implements SimNode.World {
 
   private static final int MAX_MESSAGES = 80;
   private static final int PATIENCE = 30_000;
 
-  /** Steps, of which ten are the time after which what is not answered is sent again. */
+  /** In steps; ten steps are one retry interval. */
   private static final int SOON = 3_000;
 
   private record Envelope(MemberId from, MemberId to, GroupMessage message) {}
@@ -40,7 +41,7 @@ final class GroupSim implements SimNode.World {
   private final List<Envelope> network = new ArrayList<>();
   private final Set<MemberId> cutOff = new HashSet<>();
 
-  /** Whose disk does not answer. */
+  /** Members whose disk hangs. */
   private final Set<MemberId> hanging = new HashSet<>();
 
   private @Nullable MemberId successor;
@@ -49,7 +50,7 @@ final class GroupSim implements SimNode.World {
   private boolean stormy;
   private boolean healed;
 
-  /** Something was committed that takes no room. */
+  /** Whether a batch that needs no space was committed. */
   private boolean freed;
 
   private int weatherSteps;
@@ -94,7 +95,7 @@ final class GroupSim implements SimNode.World {
     return installed;
   }
 
-  /** How many of them a member finished that had ended in the middle. */
+  /** The number of interrupted installations that were finished at a restart. */
   int finishedAtStart() {
     return finished;
   }
@@ -122,7 +123,7 @@ final class GroupSim implements SimNode.World {
     return ++transfers;
   }
 
-  /** Often the power fails before it has ended, at any operation of the disk. */
+  /** Often schedules a power failure at a random disk operation of the installation. */
   @Override
   public void installing(SimNode node) {
     if (!healed && random.nextInt(3) == 0) {
@@ -191,11 +192,11 @@ final class GroupSim implements SimNode.World {
         nodes.stream().filter(SimNode::isUp).forEach(this::propose);
       }
     } else if (random.nextInt(3) == 0) {
-      node.check(); // reads all that it has
+      node.check(); // reads the whole state
     }
   }
 
-  /** The disk writes, or something that waits is run. */
+  /** Completes disk writes, or runs a queued task or read. */
   private void work(SimNode node) {
     int dice = random.nextInt(10);
     if (dice < 4) {
@@ -207,7 +208,7 @@ final class GroupSim implements SimNode.World {
     }
   }
 
-  /** Quiet for a while, so that something gets done, or not; often one member hears nothing. */
+  /** Starts a quiet or a fault phase, often with an isolated member. */
   private void changeWeather() {
     weatherSteps = 30 + random.nextInt(120);
     stormy = random.nextInt(3) == 0;
@@ -247,7 +248,7 @@ final class GroupSim implements SimNode.World {
     }
   }
 
-  /** Mostly there is one holder; a storm may leave several that believe it, or none. */
+  /** Grants the lease if no member holds it. A fault phase may leave several holders or none. */
   private void giveLease() {
     if (chance(stormy ? 20 : 150) && nodes.stream().noneMatch(node -> node.leaseHeld)) {
       SimNode node = any();
@@ -307,7 +308,10 @@ final class GroupSim implements SimNode.World {
                 });
   }
 
-  /** What is thrown here nobody would see. */
+  /**
+   * Checks an acknowledgement. Failures are saved, because the future's callback would swallow
+   * them.
+   */
   private void acknowledged(SimNode node, long index, byte[] bytes) {
     try {
       truth.acknowledged(index, bytes);
@@ -355,9 +359,9 @@ final class GroupSim implements SimNode.World {
   }
 
   /**
-   * Faults end for a majority; the others are cut off, or have a disk that hangs, and no snapshot
-   * comes through. One of the majority has to serve soon all the same, and to take what frees room,
-   * though disks may be nearly full.
+   * Ends the faults for a majority, while the others are isolated or have hung disks and snapshots
+   * are dropped. A member of the majority must soon serve and accept deletes, even with nearly full
+   * disks.
    */
   void checkMajority() throws IOException {
     healNodes();
@@ -396,10 +400,11 @@ final class GroupSim implements SimNode.World {
     }
     network.removeIf(e -> e.message() instanceof GroupMessage.Chunk);
     calmStep();
-    hanging.forEach(id -> propose(Objects.requireNonNull(byId.get(id)))); // or nothing is amiss
+    // a hung disk goes unnoticed without writes
+    hanging.forEach(id -> propose(Objects.requireNonNull(byId.get(id))));
   }
 
-  /** What frees room is taken wherever a majority is there. */
+  /** Proposes a reclaiming batch, which any available majority must accept. */
   private void free(SimNode node) {
     propose(node, SimState.change(random, ++proposed, node.store()::index).reclaiming());
   }
@@ -415,12 +420,14 @@ final class GroupSim implements SimNode.World {
         && node.member().isServing();
   }
 
-  /** False where even all are no majority of members that need no snapshot. */
+  /**
+   * Chooses the faulty members. Returns false if those that need no snapshot are not a majority.
+   */
   private boolean chooseAway() {
     Set<Membership> memberships = new HashSet<>();
     nodes.forEach(n -> memberships.add(n.member().membership()));
     nodes.forEach(n -> memberships.add(n.member().committedMembership()));
-    // Nobody cuts its log further than to what it knows to be committed.
+    // No member trims its log beyond its commit index.
     Position cut = nodes.stream().map(SimNode::committed).max(Position::compareTo).orElseThrow();
     Set<MemberId> there = new HashSet<>();
     nodes.stream().filter(n -> n.has(cut)).forEach(n -> there.add(n.id));
@@ -441,14 +448,14 @@ final class GroupSim implements SimNode.World {
     return true;
   }
 
-  /** Faults end, one gets the lease: soon a voter serves, and all voters have the same state. */
+  /** Ends all faults, and checks that a voter soon serves and all voters converge. */
   void healAndCheck() throws IOException {
     healNodes();
     SimNode leader = leader();
     long before = truth.size();
     for (int i = 0; i < PATIENCE && (truth.size() == before || !isEqual(leader)); i++) {
       if (truth.size() == before && i % SOON == 0) {
-        propose(leader); // refused as long as it thinks that the others have no room
+        propose(leader); // refused while the master believes that the others are full
       }
       calmStep();
     }
@@ -486,7 +493,7 @@ final class GroupSim implements SimNode.World {
   private SimNode leader() {
     for (int i = 0; i < PATIENCE; i++) {
       if (nodes.stream().noneMatch(node -> node.leaseHeld)) {
-        lease(any(), true); // one without a vote gives it back
+        lease(any(), true); // a non-voter releases it
       }
       calmStep();
       for (SimNode node : nodes) {

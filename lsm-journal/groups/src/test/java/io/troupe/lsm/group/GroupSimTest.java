@@ -19,7 +19,7 @@ final class GroupSimTest {
   private static final int STEPS = 800;
   private static final long SEEDS = 500;
 
-  /** Each loss of power ends with a store that says that the disk failed. */
+  /** Silenced, because the store logs a disk failure at each power loss. */
   private static final Logger LOG = Loggers.of(Store.class);
 
   private final LongAdder seeds = new LongAdder();
@@ -58,7 +58,7 @@ final class GroupSimTest {
     System.out.printf(
         "%s seeds: %s applied, %s acknowledged, %s served, %s installed (%s at a start)%n",
         seeds, applied, acknowledged, served, installed, finished);
-    // Otherwise the faults left no room for anything to go wrong.
+    // The simulation must make enough progress to be meaningful.
     if (seeds.sum() > 100) {
       assertThat(acknowledged.sum()).isGreaterThan(8 * seeds.sum());
       assertThat(served.sum()).isGreaterThan(seeds.sum());

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What becomes of a member's log, and of what it put aside, when it gets the state of another. */
+/** Tests the effect of a snapshot installation on a member's log and staged chunks. */
 class InstallationTest {
 
   private OneMember member;
@@ -98,9 +98,7 @@ class InstallationTest {
     assertThat(member.loaded().outline().last()).isEqualTo(new Position(1, 9));
   }
 
-  /**
-   * The store was busy when the log was trimmed, and the state of another came before it was not.
-   */
+  /** A busy store refuses a trim, and a snapshot arrives before the retry. */
   @Test
   void theLogIsNotTrimmedToAPlaceInFrontOfTheState() throws IOException {
     SimStore store = member.store();
@@ -156,7 +154,7 @@ class InstallationTest {
     }
     log.installing(batch, new StateAt(new Position(at, 5), ALL));
     new Staging(store, GROUP).put(batch, 0, OneMember.chunk((byte) 1));
-    batch.put(store.index("a"), new byte[] {0x20, 9}, new byte[0]); // of before
+    batch.put(store.index("a"), new byte[] {0x20, 9}, new byte[0]); // old state
     store.commitAndWait(batch, Durability.SYNC);
 
     member.restart();

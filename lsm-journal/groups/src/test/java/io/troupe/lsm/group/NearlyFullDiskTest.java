@@ -17,7 +17,7 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What frees room gets through a group whose disks are nearly full. */
+/** Tests that a group with nearly full disks still commits batches that free space. */
 class NearlyFullDiskTest {
 
   private OneMember member;
@@ -158,7 +158,7 @@ class NearlyFullDiskTest {
     assertThat(grows).isCompletedWithValue(2L);
   }
 
-  /** Its sender keeps all that the partition was, for as long as the transfer lasts. */
+  /** The sender pins the partition's old state for the duration of the transfer. */
   @Test
   void aSnapshotForWhichThereIsNoRoomIsGivenBack() {
     member.receive(A, new GroupMessage.Offer(7, new Position(1, 9), OneMember.ALL, 100));

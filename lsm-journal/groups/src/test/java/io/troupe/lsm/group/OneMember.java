@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 
-/** One of three members, whose test is the others; it does what it has to when the test says so. */
+/**
+ * One member of a group of three. The test plays the other two, and decides when tasks and I/O run.
+ */
 final class OneMember implements Outlet {
 
   static final GroupId GROUP = new GroupId(5);
@@ -26,7 +28,7 @@ final class OneMember implements Outlet {
   static final MemberId C = new MemberId("c");
   static final Membership ALL = Membership.of(A, SELF, C);
 
-  /** Nothing is kept in memory that is on disk. */
+  /** Disables the cache for entries that are on disk. */
   static final GroupSettings SETTINGS =
       new GroupSettings(
           GROUP,
@@ -40,12 +42,12 @@ final class OneMember implements Outlet {
           1 << 20,
           200);
 
-  /** What it sent. */
+  /** A message that the member sent. */
   record Sent(MemberId to, GroupMessage message) {}
 
   final List<Sent> sent = new ArrayList<>();
 
-  /** Its clock. */
+  /** The member's clock. */
   long now;
 
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
@@ -65,7 +67,7 @@ final class OneMember implements Outlet {
         GroupStart.load(store, SETTINGS), tasks::add, reads::add, () -> now, () -> 1, this);
   }
 
-  /** The power fails, and comes back. */
+  /** Restarts the member after a power failure. */
   void restart() throws IOException {
     disk = disk.afterPowerLoss();
     tasks.clear();
@@ -90,7 +92,7 @@ final class OneMember implements Outlet {
     receive(from, new GroupMessage.OfLog(message));
   }
 
-  /** Everything that waits for the disk's writes, but nothing that is read from it. */
+  /** Runs all pending writes and tasks, but no reads. */
   void writeAll() {
     while (store.hasQueued() || !tasks.isEmpty()) {
       store.write(10);
@@ -104,7 +106,7 @@ final class OneMember implements Outlet {
     return !reads.isEmpty();
   }
 
-  /** Everything. */
+  /** Runs all pending writes, tasks and reads. */
   void settle() {
     writeAll();
     while (!reads.isEmpty()) {
@@ -113,7 +115,7 @@ final class OneMember implements Outlet {
     }
   }
 
-  /** What is on its disk. */
+  /** Loads the log state from the store. */
   Loaded loaded() {
     return new LogStore(store, GROUP).load(new LogSizes(SETTINGS.limits()));
   }
@@ -130,7 +132,7 @@ final class OneMember implements Outlet {
     }
   }
 
-  /** Entries from one index to another that change nothing. */
+  /** Creates no-op entries for an inclusive range of indices. */
   static List<LogEntry> entries(long epoch, long from, long to) {
     List<LogEntry> entries = new ArrayList<>();
     for (long index = from; index <= to; index++) {

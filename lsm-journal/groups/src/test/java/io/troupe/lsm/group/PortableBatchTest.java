@@ -130,7 +130,7 @@ class PortableBatchTest {
     } catch (MalformedException e) {
       assertThat(e).hasMessageStartingWith("batch: ");
     } catch (IllegalArgumentException e) {
-      // A flipped bit can make a put of the batch one that the same batch adds to.
+      // A flipped bit can make an addition hit a non-counter value put by the same batch.
       assertThat(e).hasMessageContaining("no counter");
     }
   }

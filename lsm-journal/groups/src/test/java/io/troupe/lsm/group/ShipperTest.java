@@ -15,7 +15,9 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A master that ships from its disk is followed by another one, whose log it takes. */
+/**
+ * Tests a master that is deposed, and whose log is overwritten, while it ships entries from disk.
+ */
 class ShipperTest {
 
   private OneMember member;
@@ -40,7 +42,7 @@ class ShipperTest {
     member.sent.clear();
   }
 
-  /** Entries that were sent, as far as they are of an epoch. */
+  /** The entries sent in the given epoch. */
   private List<LogEntry> shipped(long epoch) {
     List<LogEntry> entries = new ArrayList<>();
     for (OneMember.Sent sent : member.sent) {

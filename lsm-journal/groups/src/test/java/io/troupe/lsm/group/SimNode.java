@@ -26,24 +26,24 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A node with a store of its own, in which the group is one of several. */
+/** A simulated node with its own store, in which the group under test is one of several. */
 final class SimNode implements Outlet {
 
-  /** What a node has around it. */
+  /** The simulator, as a node sees it. */
   interface World {
     void send(MemberId from, MemberId to, GroupMessage message);
 
     long now();
 
-    /** A member gives its lease up, for another one or for anybody. */
+    /** A member releases its lease, optionally to a named successor. */
     void released(Optional<MemberId> to);
 
     long transferId();
 
-    /** A mark says that the ranges are no state. */
+    /** A node writes the installation marker. */
     void installing(SimNode node);
 
-    /** They are again; at the start of a member that had ended in the middle, or in one's life. */
+    /** An installation has finished, either at a restart or in a running member. */
     void installed(boolean afterStart);
   }
 
@@ -144,7 +144,7 @@ final class SimNode implements Outlet {
     }
   }
 
-  /** What the log on disk is, before the member looks at it. */
+  /** Records the log on disk before the member loads it. */
   private void watchFrom(SimStore opened) {
     var records = new LogStore(opened, GROUP);
     Loaded loaded = records.load(new LogSizes(settings.limits()));
@@ -166,7 +166,7 @@ final class SimNode implements Outlet {
       try {
         store.close();
       } catch (IOException e) {
-        assertThat(disk.isDead()).isTrue(); // as it is with a disk without power
+        assertThat(disk.isDead()).isTrue(); // expected after a power loss
       }
     }
     disk = left;
@@ -182,17 +182,16 @@ final class SimNode implements Outlet {
     return log.getOrDefault(member().committed(), base);
   }
 
-  /** Whether it can go on from there with entries. */
+  /** Whether the log contains the position, so that no snapshot is needed. */
   boolean has(Position position) {
     return position.equals(base) || position.equals(log.get(position.index()));
   }
 
-  /** Whether the member said that it cannot go on. */
   boolean hasEnded() {
     return ended;
   }
 
-  // ---- what the member writes
+  // ---- observed writes
 
   private void watch(WriteBatch batch) {
     var records = new ArrayList<Runnable>();
@@ -269,9 +268,11 @@ final class SimNode implements Outlet {
     applied = position.index();
   }
 
-  // ---- what is checked
+  // ---- checks
 
-  /** The ranges are the state at what is applied; those of others are as they were. */
+  /**
+   * Checks that the group's ranges match the applied position, and that other data is unchanged.
+   */
   void check() {
     try (Snapshot now = store().snapshot()) {
       Optional<StateAt> at = new LogStore(store(), GROUP).applied(now);
@@ -318,7 +319,7 @@ final class SimNode implements Outlet {
     world.released(to);
     tasks.add(
         () -> {
-          leaseHeld = false; // not before: it could be given back to it meanwhile
+          leaseHeld = false; // not earlier, or the lease could be granted to it again in between
           member().leaseLost();
         });
   }

@@ -14,7 +14,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** What the simulated group keeps: its ranges, random changes of them, and the same in a map. */
+/** The simulated group's key ranges, random changes to them, and their equivalent on a map. */
 final class SimState {
 
   private static final HexFormat HEX = HexFormat.of();
@@ -26,7 +26,7 @@ final class SimState {
               new GroupRanges.Owned("b", KeyRange.prefix(new byte[] {5})),
               new GroupRanges.Owned("c", KeyRange.from(new byte[] {(byte) 0x80}))));
 
-  /** Keys of others, as near as can be. */
+  /** Keys just outside the group's ranges. */
   private static final List<String> NEIGHBOURS =
       List.of("a1fff", "a60", "a70", "b04ff", "b06", "c7fff", "c01");
 
@@ -39,7 +39,7 @@ final class SimState {
     }
   }
 
-  /** What lies outside of the group's ranges, in all indices of the group. */
+  /** The contents of the group's indices outside its ranges. */
   static NavigableMap<String, String> outside(Reader reader, Function<String, Index> indices) {
     var found = new TreeMap<String, String>();
     for (String name : List.of("a", "b", "c")) {
@@ -49,7 +49,7 @@ final class SimState {
     return found;
   }
 
-  /** What lies in the group's ranges. */
+  /** The contents of the group's ranges. */
   static NavigableMap<String, String> inside(Reader reader, Function<String, Index> indices) {
     var found = new TreeMap<String, String>();
     for (GroupRanges.Owned owned : RANGES.ranges()) {

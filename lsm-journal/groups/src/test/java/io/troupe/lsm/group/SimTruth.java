@@ -12,7 +12,10 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/** The one log of the group, as far as anybody applied it, and what follows from it. */
+/**
+ * The simulation's reference model: the log as far as any member has applied it, and the state
+ * after each entry.
+ */
 final class SimTruth {
 
   private final Map<Position, LogEntry> entries = new HashMap<>();
@@ -45,7 +48,7 @@ final class SimTruth {
     return one.content().equals(other.content());
   }
 
-  /** An entry goes to a disk; epoch and index name it, and the one in front of it. */
+  /** Checks that the position of a written entry determines its content and its predecessor. */
   void written(LogEntry entry, Position behind) {
     Position position = position(entry);
     LogEntry known = entries.putIfAbsent(position, entry);
@@ -58,7 +61,7 @@ final class SimTruth {
     }
   }
 
-  /** Entries are sent: those of one log, one behind the other. */
+  /** Checks that the sent entries are consecutive entries of one log. */
   void sent(LogMessage message) {
     switch (message) {
       case LogMessage.Append append -> chain(append.after(), append.entries());
@@ -118,7 +121,7 @@ final class SimTruth {
     return Objects.requireNonNull(entries.get(position(index))).content();
   }
 
-  /** A member serves; false for a late one that does not know yet that it is not master. */
+  /** Records that a member serves. Returns false for a stale master. */
   boolean served(long epoch) {
     served++;
     boolean newest = epoch >= newestServed;

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A member says nothing in an epoch before its promise of that epoch is on disk. */
+/** Tests that a member sends no reply in an epoch before its promise of that epoch is on disk. */
 final class FollowerTest {
 
   private static final MemberId MASTER = new MemberId("a");
@@ -37,7 +37,7 @@ final class FollowerTest {
     }
   }
 
-  /** The oldest write is on disk. */
+  /** Completes the oldest write. */
   private void persist() {
     long ticket = tickets.removeFirst();
     state.persisted(ticket);

@@ -14,10 +14,7 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/**
- * Members some of which have no room, or get a disk from a backup: what frees room is taken all the
- * time.
- */
+/** Tests that deletes keep succeeding when members are full or restored from a backup. */
 final class FullDisksTest {
   private static final long MILLI = 1_000_000;
   private static final long STEP = 10 * MILLI;
@@ -100,7 +97,9 @@ final class FullDisksTest {
         : new LogMessage.Append(ship.epoch(), ship.after(), entries, ship.committed());
   }
 
-  /** Returns how many deletes were asked for; one each step. */
+  /**
+   * Runs the steps, optionally with one delete each, and returns the number of deletes attempted.
+   */
   private int pass(int steps, boolean deletes) {
     int asked = 0;
     for (int i = 0; i < steps; i++) {
@@ -133,7 +132,7 @@ final class FullDisksTest {
     return asked;
   }
 
-  /** A minority hangs, or is slow; the master and others have no room. */
+  /** A minority hangs or is slow, and the master and some others are full. */
   private void run(long seed) {
     Random random = new Random(seed);
     int count = 3 + 2 * random.nextInt(2);

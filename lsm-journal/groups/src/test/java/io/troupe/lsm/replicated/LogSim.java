@@ -13,17 +13,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group of members in one thread, with a network that loses, doubles, delays and reorders,
- * members that crash, leases that more than one believes to hold, and changing membership. After
- * each step: what was committed once is never anything else anywhere, who serves knows all of it,
- * nothing is answered that is not committed, and nobody speaks in an epoch before its promise of it
- * is on disk.
+ * Simulates a group in one thread, with lost, duplicated, delayed and reordered messages, crashes,
+ * several simultaneous lease holders and membership changes. It checks that committed entries never
+ * change, that a serving master has them all, that only committed entries are acknowledged, and
+ * that no member replies in an epoch before its promise is on disk.
  */
 final class LogSim {
 
   private static final int MAX_MESSAGES = 60;
 
-  /** Steps, of which ten are the time after which what is not answered is sent again. */
+  /** In steps; ten steps are one retry interval. */
   private static final int SOON = 1_000;
 
   private record Envelope(MemberId from, MemberId to, LogMessage message) {}
@@ -38,12 +37,12 @@ final class LogSim {
   private final List<Shipment> shipments = new ArrayList<>();
   private final Set<MemberId> cutOff = new HashSet<>();
 
-  /** Whose disk does not answer. */
+  /** Members whose disk hangs. */
   private final Set<MemberId> hanging = new HashSet<>();
 
   private @Nullable MemberId successor;
 
-  /** The one true log, as far as anybody called it committed. */
+  /** All entries that any member has reported as committed. */
   private final List<LogEntry> truth = new ArrayList<>();
 
   private final Map<MemberId, Long> told = new HashMap<>();
@@ -102,8 +101,8 @@ final class LogSim {
   }
 
   /**
-   * Faults end for a majority only; the others are down, cut off, or have a disk that hangs, and a
-   * snapshot takes longer than anybody waits. One of the majority has to serve soon all the same.
+   * Ends the faults for a majority, while the others are down, isolated or have hung disks, and
+   * snapshots never arrive. A member of the majority must still serve soon.
    */
   void checkMajority() {
     cutOff.clear();
@@ -127,7 +126,8 @@ final class LogSim {
       calmStep(false);
       for (MemberId id : hanging) {
         if (i % 10 == 0 && member(id).core().isServing()) {
-          propose(member(id), new LogEntry.Batch(new byte[] {2})); // else there is nothing amiss
+          // a hung disk goes unnoticed without writes
+          propose(member(id), new LogEntry.Batch(new byte[] {2}));
         }
       }
     }
@@ -137,10 +137,10 @@ final class LogSim {
   }
 
   /**
-   * As many as may be without which there is a majority of each membership that may count, of
-   * members that need no snapshot. Whoever does is there, too, and may get the lease.
+   * Fails as many members as possible, while those that need no snapshot remain a majority of every
+   * membership that may be in effect. A member that needs a snapshot may still get the lease.
    *
-   * @return false where there are too few even with all
+   * @return false if there is no such majority even without failures
    */
   private boolean chooseAway() {
     Set<Membership> memberships = new HashSet<>();
@@ -189,18 +189,21 @@ final class LogSim {
             id -> !away().contains(id) && member(id).leaseHeld && member(id).core().isServing());
   }
 
-  /** Whoever was named by the last holder comes first, if it is there. */
+  /** Grants a free lease, preferring the named successor if it is available. */
   private void giveLease() {
     if (ids.stream().noneMatch(id -> member(id).leaseHeld)) {
       MemberId next = successor == null ? ids.get(random.nextInt(ids.size())) : successor;
       successor = null;
       if (member(next).isUp() && !cutOff.contains(next)) {
-        lease(member(next), true); // one without a vote gives it back
+        lease(member(next), true); // a non-voter releases it
       }
     }
   }
 
-  /** Faults end, one gets the lease: soon a voter serves, takes proposals, and all are equal. */
+  /**
+   * Ends all faults, and checks that a voter soon serves, accepts proposals, and all voters
+   * converge.
+   */
   void healAndCheck() {
     cutOff.clear();
     hanging.clear();
@@ -464,7 +467,8 @@ final class LogSim {
       case LogEffect.Commit(long index) -> commit(member, index);
       case LogEffect.Serve serve -> {
         served++;
-        // One that an epoch too old makes late does not know it yet: the lease keeps it from reads.
+        // A stale master does not know yet that it is deposed; the lease prevents it from serving
+        // reads.
         boolean newest = serve.epoch() > newestServed;
         newestServed = Math.max(newestServed, serve.epoch());
         if (newest && member.core().committed() < truth.size()) {
@@ -485,8 +489,8 @@ final class LogSim {
   }
 
   /**
-   * What a member says in an epoch rests on its promise of it. Members that break rules are to be
-   * found by what comes of it.
+   * Checks that a reply's epoch is durably promised. Skipped for mutants, which must be detected by
+   * their consequences.
    */
   private void keeps(SimMember member, LogMessage message) {
     boolean binding =

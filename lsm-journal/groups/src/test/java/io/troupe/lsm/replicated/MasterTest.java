@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A master whose log begins behind what another member has. */
+/**
+ * Tests a master whose followers lag behind the base of its log, have lost entries, or are dead.
+ */
 final class MasterTest {
 
   private static final MemberId SELF = new MemberId("a");
@@ -32,7 +34,7 @@ final class MasterTest {
     return state.takeEffects();
   }
 
-  /** Three entries, committed, of which the log keeps none; the other one says it has nothing. */
+  /** Commits three entries and trims them all. */
   private void dropAll() {
     master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 1, 0, true), now);
     persistAll();
@@ -60,7 +62,7 @@ final class MasterTest {
     MemberId late = new MemberId("c");
     master.onLearner(late, true, now);
 
-    // It got an older one, of another member.
+    // The learner received an older snapshot from another member.
     List<LogEffect> first = state.takeEffects();
     master.onAppended(late, new LogMessage.Appended(EPOCH, 1, 1, true), now);
 
@@ -97,7 +99,7 @@ final class MasterTest {
     assertThat(state.committed()).isEqualTo(2);
   }
 
-  /** The one that has died had everything, too. */
+  /** The dead member was up to date too. */
   @Test
   void handsOverToAMemberThatIsThere() {
     MemberId dead = OTHER;

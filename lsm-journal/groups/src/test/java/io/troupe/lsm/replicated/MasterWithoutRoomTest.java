@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A master whose disk is nearly full hands over where that helps. */
+/** Tests that a master with a nearly full disk hands over if that helps. */
 final class MasterWithoutRoomTest {
 
   private static final MemberId SELF = new MemberId("a");
@@ -27,7 +27,7 @@ final class MasterWithoutRoomTest {
   private final List<LogEffect> released = new ArrayList<>();
   private long now;
 
-  /** Time passes, in which the others answer whatever they are told. */
+  /** Advances time while the followers acknowledge every message. */
   private void pass(boolean roomAtB, boolean roomAtC) {
     for (int i = 0; i < 50; i++) {
       now += RETRY;
@@ -64,7 +64,7 @@ final class MasterWithoutRoomTest {
     assertThat(released).isNotEmpty();
   }
 
-  /** So that who needs some asks again, but is told in the end where nobody takes over. */
+  /** Writers retry during that time, and get an error in the end if no member takes over. */
   @Test
   void somebodyIsExpectedToHaveRoomForAWhile() {
     pass(true, true);
@@ -86,7 +86,7 @@ final class MasterWithoutRoomTest {
     assertThat(released).isEmpty();
     assertThat(master.hasRoom(false)).isFalse();
 
-    pass(true, true); // it is noticed that there is room again
+    pass(true, true); // the master notices the freed space
     assertThat(released).contains(new LogEffect.ReleaseLease(Optional.of(B)));
   }
 }

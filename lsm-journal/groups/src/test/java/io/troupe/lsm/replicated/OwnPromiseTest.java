@@ -15,7 +15,7 @@ final class OwnPromiseTest {
   private final ReplicatedLog log =
       new ReplicatedLog(SELF, new LogSettings(100, 64), new Outline(Position.START, ALL), 0, 0);
 
-  /** A crash would make it forget the epoch, and take the same again for other entries. */
+  /** After a crash the candidate would otherwise reuse the epoch for different entries. */
   @Test
   void writesNothingInAnEpochThatIsNotOnItsDisk() {
     List<LogEffect> first = log.on(new LogInput.LeaseGained(), 0);

@@ -36,7 +36,7 @@ final class ReplicatedLogSimTest {
           committed.add(sim.committed());
           served.add(sim.served());
         });
-    // Otherwise the faults left no room for anything to go wrong.
+    // The simulation must make enough progress to be meaningful.
     if (seeds.sum() > 100) {
       assertThat(committed.sum()).isGreaterThan(5 * seeds.sum());
       assertThat(served.sum()).isGreaterThan(seeds.sum());

@@ -7,10 +7,10 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A member with a disk of its own, which a crash leaves with what was written in time. */
+/** A log member with a simulated disk that may lose pending writes in a crash. */
 final class SimMember {
 
-  /** One thing on its way to the disk. */
+  /** A pending disk write. */
   private sealed interface Write {
     long ticket();
   }
@@ -41,7 +41,7 @@ final class SimMember {
   private final Disk disk;
   private final ArrayDeque<Write> writes = new ArrayDeque<>();
 
-  /** What the process sees: the log with what is not on disk yet. */
+  /** The log as the process sees it, including pending writes. */
   private TreeMap<Long, LogEntry> log = new TreeMap<>();
 
   private @Nullable ReplicatedLog core;
@@ -73,7 +73,7 @@ final class SimMember {
     leaseHeld = false;
   }
 
-  /** Loses what was not on disk: from some write on, none. */
+  /** Crashes, losing a random suffix of the pending writes. */
   void crash(Random random) {
     for (int keep = random.nextInt(writes.size() + 1); keep > 0; keep--) {
       write(writes.remove());
@@ -83,14 +83,13 @@ final class SimMember {
     leaseHeld = false;
   }
 
-  /** It is started with the log as that was when it ended at an index. */
+  /** Restarts from a backup whose log ends at the given index. */
   void restore(long last) {
     writes.clear();
     disk.log.tailMap(last, false).clear();
     start();
   }
 
-  /** The newest epoch that it promised, as a crash would leave it. */
   long promisedOnDisk() {
     return disk.promised;
   }
@@ -155,7 +154,7 @@ final class SimMember {
   /** Drops the log up to an index that is committed and on disk: the state has it now. */
   boolean compact(long upTo) {
     if (!disk.log.containsKey(upTo)) {
-      return false; // on its way to the disk
+      return false; // not yet on disk
     }
     for (long index = disk.base().index() + 1; index <= upTo; index++) {
       LogEntry entry = entry(index);
@@ -169,13 +168,12 @@ final class SimMember {
     return true;
   }
 
-  /** What a snapshot of its state holds. */
   SimSnapshot snapshot() {
     return new SimSnapshot(disk.base(), disk.stateMembership, List.copyOf(disk.state));
   }
 
   void install(SimSnapshot snapshot) {
-    // What is on its way to the disk gets there first, as on a disk with one writer.
+    // Pending writes complete first, as on a disk with a single writer.
     for (int i = writes.size(); i > 0; i--) {
       Write write = writes.remove();
       write(write);

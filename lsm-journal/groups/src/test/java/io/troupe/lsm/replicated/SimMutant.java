@@ -1,22 +1,22 @@
 package io.troupe.lsm.replicated;
 
-/** Rules that a member may break in the simulation, to see that it is noticed. */
+/** Deliberate protocol bugs that the simulation must detect. */
 enum SimMutant {
   NONE,
-  /** A promise is not there any more after a crash. */
+  /** Promises are lost in a crash. */
   PROMISE_NOT_STORED,
-  /** Entries are not there any more after a crash. */
+  /** Entries are lost in a crash. */
   ENTRIES_NOT_STORED,
-  /** What goes to disk is said to be there at once. */
+  /** Writes are acknowledged before they are durable. */
   ANSWER_BEFORE_DISK,
-  /** Appends are taken without a look at the position in front of them. */
+  /** Appends are accepted without checking the preceding position. */
   POSITION_NOT_CHECKED,
-  /** Appends of older epochs are taken. */
+  /** Appends of older epochs are accepted. */
   OLD_EPOCHS_TAKEN,
-  /** A candidate is told that the logs of others end where its own does. */
+  /** A candidate ignores more up-to-date logs. */
   LONGEST_LOG_IGNORED,
-  /** One answer counts for two members. */
+  /** One acknowledgement counts for several members. */
   MINORITY_COMMITS,
-  /** Whoever gets the lease keeps it, whatever it lacks and though its disk hangs. */
+  /** A holder keeps the lease even if it lags or its disk hangs. */
   LEASE_KEPT
 }

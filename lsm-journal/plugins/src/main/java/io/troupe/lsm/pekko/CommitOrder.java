@@ -13,15 +13,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongFunction;
 
 /**
- * Numbers what is committed, over all persistence ids: the ordinals are the offsets of queries.
+ * Assigns ordinals, the queries' offsets, to commits across all persistence ids.
  *
- * <p>An ordinal may be read only when no smaller one can still appear. Numbers are therefore drawn
- * under the lock under which the batch is queued, and {@link #visible} goes on only past commits
- * that are settled, whatever the order in which they settle. Failed commits leave gaps.
+ * <p>An ordinal may be read only once no smaller one can appear. Ordinals are therefore assigned
+ * under the same lock that enqueues the batch, and {@link #visible} advances only over a prefix of
+ * completed commits. Failed commits leave gaps.
  *
- * <p>Numbers are never used twice, or offsets that readers have stored would hide new events: the
- * next one is one more than the largest in the indices, and who deletes from these leaves the
- * largest one behind in {@code plugin.ordinal}.
+ * <p>Ordinals are never reused, because readers' stored offsets would then hide new events.
+ * Numbering resumes after the largest ordinal in the indices, and every deletion saves the largest
+ * assigned one in {@code plugin.ordinal}.
  */
 final class CommitOrder {
   private static final byte[] FLOOR_KEY = {0};
@@ -45,6 +45,8 @@ final class CommitOrder {
   }
 
   /**
+   * Recovers the last assigned ordinal.
+   *
    * @param numbered the indices whose keys are ordinals
    */
   CommitOrder(Store store, Index... numbered) {
@@ -62,16 +64,17 @@ final class CommitOrder {
     this.visible = last;
   }
 
-  /** The largest ordinal that may be read: all commits up to it are settled. */
+  /** Returns the largest readable ordinal: all commits up to it have succeeded or failed. */
   long visible() {
     return visible;
   }
 
   /**
-   * Commits a batch that needs some ordinals.
+   * Assigns consecutive ordinals to a batch and commits it.
    *
-   * @param batch makes the batch, given the first ordinal; quick, and free of side effects
-   * @param whenVisible run when the ordinals may be read, not when the commit fails; quick
+   * @param batch builds the batch from its first ordinal; must be fast and free of side effects
+   * @param whenVisible run when the ordinals become readable, unless the commit failed; must be
+   *     fast
    */
   synchronized CompletionStage<Long> commit(
       int ordinals, LongFunction<WriteBatch> batch, Durability durability, Runnable whenVisible) {

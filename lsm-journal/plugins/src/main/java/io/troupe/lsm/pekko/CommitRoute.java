@@ -5,24 +5,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Where the changes of some persistence ids are committed: not in this node's store alone. What the
- * ids have is still read from this node's store.
+ * An alternative commit path, such as a replicated group, for the writes of some persistence ids.
+ * Their reads still use the local store.
  */
 public interface CommitRoute {
   /**
-   * Commits a batch that expects nothing. What it rests on was read from this node's store after
-   * the route was {@link LsmStores#route looked up}: where somebody else may have committed for the
-   * same ids since, the batch has to be refused.
+   * Commits a batch without preconditions. The batch is based on local reads made after the route
+   * was {@link LsmStores#route looked up}. The route must reject it if another writer may have
+   * committed for the same ids since then.
    *
-   * @return done, with any number, when this node's store shows the changes. A failure fails the
-   *     persist, and its entity stops: whether it was done is known only from what the store shows
-   *     later
+   * @return completes, with an arbitrary number, once the changes are visible in the local store. A
+   *     failure fails the persist and stops its entity; only a later read shows whether the batch
+   *     was committed
    */
   CompletionStage<Long> commit(WriteBatch batch);
 
   /**
-   * Commits a batch whose writer has said under which epoch that was read on which it rests, see
-   * {@link Fenced}: to be refused under any other. By default all such batches are.
+   * Commits a batch only if {@code epoch}, in which its writer read the underlying state, is still
+   * current (see {@link Fenced}). The default implementation rejects every batch.
    */
   default CompletionStage<Long> commit(WriteBatch batch, long epoch) {
     return CompletableFuture.failedFuture(

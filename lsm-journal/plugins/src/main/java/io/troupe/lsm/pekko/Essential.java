@@ -1,8 +1,8 @@
 package io.troupe.lsm.pekko;
 
 /**
- * An event, durable state or snapshot without which its writer could not serve, or nothing could be
- * deleted: it is committed when the disk is nearly full, too, out of the store's reserve. So it has
- * to be small, and the number of such records bounded by something that is refused on a full disk.
+ * Marks an event, durable state or snapshot that its writer needs in order to serve requests or
+ * delete data. It is committed even on a nearly full disk, from the store's reserve. Such records
+ * must therefore be small, and their number bounded by operations that a full disk rejects.
  */
 public interface Essential {}

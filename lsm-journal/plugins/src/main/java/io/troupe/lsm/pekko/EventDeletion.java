@@ -9,11 +9,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Deletes the events of an entity in bounded batches, from the oldest on, with their entries in the
- * indices of the queries. After a crash in between there is no gap: older ones are gone, the rest
- * is there.
+ * Deletes an entity's events and their query index entries in bounded batches, oldest first, so
+ * that a crash leaves no gap among the remaining events.
  *
- * @param commit commits a batch that deletes; accepted even when the disk is nearly full
+ * @param commit commits a batch of deletes, even on a nearly full disk
  */
 record EventDeletion(
     Store store,
@@ -22,10 +21,10 @@ record EventDeletion(
     String persistenceId,
     long to,
     Executor blocking) {
-  /** Bounds what a long deletion holds in memory. */
+  /** Bounds the memory used by a large deletion. */
   private static final int BATCH = 1_000;
 
-  /** A batch that is committed elsewhere fits into one message. */
+  /** Keeps a routed batch small enough for one message. */
   private static final int BATCH_BYTES = 128 << 10;
 
   CompletionStage<Void> runFrom(long from) {

@@ -9,7 +9,7 @@ import org.apache.pekko.persistence.PersistentRepr;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * A record of the journal.
+ * Encodes and decodes journal records.
  *
  * <pre>
  *   0        1         9           17
@@ -17,8 +17,8 @@ import scala.jdk.javaapi.OptionConverters;
  *            | tags (u16) | tag (text) … | length of metadata (u32) | metadata | payload … |
  * </pre>
  *
- * Metadata (length 0: none) and payload are as {@link Payload} has them. The ordinal is stamped in
- * when the record is committed.
+ * <p>The metadata (absent if its length is 0) and the payload are encoded by {@link Payload}. The
+ * ordinal is filled in at commit time.
  */
 final class EventFormat {
   private static final byte FORMAT = 2;
@@ -32,10 +32,10 @@ final class EventFormat {
     this.payload = payload;
   }
 
-  /** What an event has that its deletion has to know. */
+  /** The fields needed to delete an event's query index entries. */
   record Indexed(long ordinal, List<String> tags) {}
 
-  /** Throws what the serializer throws; also for what would be too large to store. */
+  /** Encodes an event. Throws if serialization fails or the record is too large. */
   byte[] encode(PersistentRepr repr, Object event, List<String> tags, long timestamp) {
     byte[] writer = Fields.text(repr.writerUuid());
     byte[] manifest = Fields.text(repr.manifest());

@@ -4,19 +4,19 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.Store;
 
 /**
- * Where the journal keeps what; keys are those of {@link Keys}.
+ * The journal's indices. {@link Keys} defines the key encodings.
  *
  * <pre>
- *   index            key                   value
- *   journal.events   persistence id, nr    the event, see EventFormat
- *   journal.highest  persistence id        highest sequence number (u64), for ever
- *   journal.deleted  persistence id        up to where events were deleted (u64)
- *   journal.log      ordinal               slice (u16), key of the event
- *   journal.tags     tag, ordinal          key of the event
- *   journal.ids      ordinal               persistence id, when its first event was written
+ *   index            key                 value
+ *   journal.events   persistence id, nr  the event, see EventFormat
+ *   journal.highest  persistence id      highest sequence number (u64), never deleted
+ *   journal.deleted  persistence id      highest deleted sequence number (u64)
+ *   journal.log      ordinal             slice (u16), key of the event
+ *   journal.tags     tag, ordinal        key of the event
+ *   journal.ids      ordinal             persistence id, written with its first event
  * </pre>
  *
- * The last three are written with {@code lsm-journal.query-index} only.
+ * <p>The last three are written only if {@code lsm-journal.query-index} is on.
  */
 record EventIndices(Index events, Index highest, Index deleted, Index log, Index tags, Index ids) {
   static final String EVENTS = "journal.events";

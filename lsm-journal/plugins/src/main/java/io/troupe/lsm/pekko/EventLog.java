@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the journal's queries read; all of it may block. For {@link
- * io.troupe.lsm.pekko.query.LsmReadJournal}, which applications use.
+ * The blocking read side of the journal's queries. Applications use {@link
+ * io.troupe.lsm.pekko.query.LsmReadJournal} instead.
  */
 public final class EventLog {
   private final Store store;
@@ -29,12 +29,12 @@ public final class EventLog {
     this.indexed = indexed;
   }
 
-  /** Which of the slices a persistence id belongs to. */
+  /** Returns the slice of a persistence id. */
   public static int slice(String persistenceId) {
     return Slices.of(persistenceId);
   }
 
-  /** Raised when events can be read. */
+  /** Returns the notifier that signals newly readable events. */
   public Signals signals() {
     return signals;
   }
@@ -83,7 +83,7 @@ public final class EventLog {
         live);
   }
 
-  /** Persistence ids in the order of their bytes, from behind one on. */
+  /** Returns the persistence ids that follow {@code after}, in byte order. */
   public List<String> idsAfter(Optional<String> after, int limit) {
     return Keys.namesAfter(store, indices.highest(), after, limit);
   }

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Pages of the events of one persistence id; positions are sequence numbers. */
+/** Reads one persistence id's events in pages. Positions are sequence numbers. */
 final class EventPages implements Pages<StoredEvent> {
   private final Store store;
   private final EventIndices indices;

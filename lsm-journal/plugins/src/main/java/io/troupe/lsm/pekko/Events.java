@@ -20,12 +20,11 @@ import java.util.function.Function;
 import org.apache.pekko.persistence.AtomicWrite;
 
 /**
- * Events of one store, behind all journals that use it.
+ * Stores the events of all journal plugins that share one store.
  *
- * <p>What one entity writes together is one batch of the store: its events, the records that they
- * change, the highest sequence number and the entries of the queries' indices. What other entities
- * write at the same time shares its sync, which is the store's doing. The batch of an id that has a
- * {@link CommitRoute} goes there.
+ * <p>An entity's write becomes one batch, with its events, their record changes, the highest
+ * sequence number and the query index entries. Concurrent writes share a sync through the store's
+ * group commit. If the id has a {@link CommitRoute}, the batch is committed through it.
  */
 final class Events {
   private final Store store;
@@ -40,7 +39,9 @@ final class Events {
   private final Heads<Long> heads = new Heads<>();
 
   /**
-   * @param indexed whether the indices of the queries are written
+   * Creates the storage.
+   *
+   * @param indexed whether to maintain the query indices
    */
   Events(
       Store store,
@@ -62,9 +63,9 @@ final class Events {
   }
 
   /**
-   * Writes what can be serialized, of each persistence id all or nothing. Completes with the reason
-   * of rejection for what cannot; fails where the store failed, or when another writer was there
-   * before.
+   * Commits the serializable writes, atomically per persistence id. Completes with a rejection
+   * cause for each write that cannot be serialized. Fails if the store fails or another writer has
+   * already used a sequence number.
    */
   CompletionStage<List<Optional<Exception>>> write(Iterable<AtomicWrite> writes) {
     long now = System.currentTimeMillis();
@@ -76,7 +77,7 @@ final class Events {
         PreparedWrite prepared = PreparedWrite.of(store, format, write, now);
         byId.computeIfAbsent(write.persistenceId(), id -> new ArrayList<>(1)).add(prepared);
       } catch (Exception e) {
-        // The contract of journals: what cannot be serialized is rejected, and only that.
+        // Pekko's journal contract: reject serialization failures, and nothing else.
         rejection = Optional.of(e);
       }
       rejections.add(rejection);
@@ -108,7 +109,8 @@ final class Events {
       String id, Optional<CommitRoute> route, List<PreparedWrite> writes, long before) {
     long lowest = writes.getFirst().lowestSequenceNr();
     if (lowest <= before) {
-      // Only a second writer can come late. To let it replace an event would lose that event.
+      // Only a second writer can send a stale sequence number. Accepting it would overwrite an
+      // event.
       return CompletableFuture.failedFuture(
           new IllegalStateException(
               "another writer has written " + id + " up to " + before + "; refused " + lowest));
@@ -190,7 +192,10 @@ final class Events {
     }
   }
 
-  /** The highest sequence number ever written, after what is under way; 0 for none. */
+  /**
+   * Returns the highest sequence number ever written, or 0, after the id's in-flight writes
+   * complete.
+   */
   CompletionStage<Long> highest(String id) {
     return turns.take(
         id,
@@ -219,7 +224,7 @@ final class Events {
     return store.get(index, Keys.plain(id)).map(Keys::number).orElse(0L);
   }
 
-  /** One cursor over the events of that id. */
+  /** Replays an id's events with a single cursor. */
   CompletionStage<Void> replay(
       String id, long from, long to, long max, Consumer<StoredEvent> consumer) {
     return CompletableFuture.runAsync(
@@ -251,7 +256,7 @@ final class Events {
             .<Function<WriteBatch, CompletionStage<Long>>>map(
                 r -> batch -> r.commit(batch.reclaiming()))
             .orElse(order::delete);
-    // From where the last deletion ended: what it left are tombstones, to be walked over.
+    // Resume after the previous deletion, to avoid scanning its tombstones.
     long from = number(indices.deleted(), id) + 1;
     return new EventDeletion(store, indices, commit, id, to, blocking).runFrom(from);
   }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
 
-/** Texts within records: {@code | length (u16) | UTF-8 |}. */
+/** Encodes the strings in records as {@code | length (u16) | UTF-8 |}. */
 final class Fields {
   private static final int MAX_TEXT_BYTES = 0xFFFF;
 

@@ -5,10 +5,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What is known of the persistence ids used last, so that a write need not read first. Thread-safe.
+ * An LRU cache of each persistence id's latest sequence number or revision, which saves a read
+ * before each write. Thread-safe.
  */
 final class Heads<T> {
-  /** About 2 MiB of memory; an id that is not among these costs a point lookup. */
+  /** About 2 MiB. A miss costs a point lookup. */
   private static final int CAPACITY = 10_000;
 
   private final Map<String, T> recent =

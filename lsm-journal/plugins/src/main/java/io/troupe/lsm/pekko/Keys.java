@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Keys of the plugins' indices. A name is a persistence id or a tag.
+ * Encodes the keys of the plugins' indices. A name is a persistence id or a tag.
  *
  * <pre>
  *   plain:    | name (UTF-8) |
@@ -24,11 +24,11 @@ import java.util.Optional;
  *   ordinal:  | number (u64, big endian) |
  * </pre>
  *
- * The zero byte ends a name, so that no name is the prefix of another one's keys. A NUL within a
- * name is written as C0 80, which UTF-8 never contains.
+ * <p>The zero byte terminates a name, so that the key ranges of two names never overlap. A NUL in a
+ * name is escaped as C0 80, which valid UTF-8 never contains.
  */
 final class Keys {
-  /** Longest name in bytes: with a number behind it, it has to be a key. */
+  /** Maximum name length in bytes, leaving space for the terminator and number. */
   static final int MAX_NAME_BYTES = WriteBatch.MAX_KEY_BYTES - 9;
 
   private static final byte NUL_FIRST = (byte) 0xC0;
@@ -70,7 +70,7 @@ final class Keys {
     return name(numberedKey, numberedKey.length - 9);
   }
 
-  /** The name that the first bytes are. */
+  /** Decodes a name from the first {@code length} bytes. */
   static String name(byte[] key, int length) {
     String name = new String(key, 0, length, UTF_8);
     for (int i = 0; i < length; i++) {
@@ -81,7 +81,10 @@ final class Keys {
     return name;
   }
 
-  /** From one number to another, both included; both from 0 on. Needs {@code from <= to}. */
+  /**
+   * Returns the range of a name's numbered keys, both bounds inclusive. Requires {@code 0 <= from
+   * <= to}.
+   */
   static KeyRange range(String name, long from, long to) {
     byte[] plain = plain(name);
     return to == Long.MAX_VALUE
@@ -89,14 +92,14 @@ final class Keys {
         : KeyRange.between(numbered(plain, from), numbered(plain, to + 1));
   }
 
-  /** From one ordinal to another, both included. */
+  /** Returns a range of ordinal keys, both bounds inclusive. */
   static KeyRange ordinals(long from, long to) {
     return to == Long.MAX_VALUE
         ? KeyRange.from(ordinal(from))
         : KeyRange.between(ordinal(from), ordinal(to + 1));
   }
 
-  /** The plain key right behind that of a name. */
+  /** Returns the immediate successor of a name's plain key. */
   static byte[] next(String name) {
     return ended(plain(name));
   }
@@ -120,7 +123,7 @@ final class Keys {
     try {
       encoded = UTF_8.newEncoder().encode(CharBuffer.wrap(name));
     } catch (CharacterCodingException e) {
-      // Two such names could become the same key.
+      // Two names with unpaired surrogates could map to the same key.
       throw new IllegalArgumentException("a persistence id or tag with half a character", e);
     }
     var bytes = new ByteArrayOutputStream(encoded.remaining() + 4);
@@ -149,7 +152,7 @@ final class Keys {
     return bytes.toString(UTF_8);
   }
 
-  /** The names that are keys of an index, in the order of their bytes, from behind one on. */
+  /** Returns the names in an index that follow {@code after}, in byte order. */
   static List<String> namesAfter(Reader reader, Index index, Optional<String> after, int limit) {
     KeyRange range = after.map(name -> KeyRange.from(next(name))).orElse(KeyRange.all());
     List<String> names = new ArrayList<>();

@@ -22,12 +22,11 @@ import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The durable state store with its queries.
+ * The durable state store and its queries.
  *
- * <p>Streams of changes show the newest change of each state, in the order in which they were
- * committed, with offsets that are numbers over the whole store; a deletion is a change. They start
- * behind the offset given. A state that changes while a stream of current changes runs is not in it
- * any more, but in the next one.
+ * <p>Change streams emit the latest change of each state, including deletions, in commit order.
+ * Offsets are store-wide ordinals, and a stream starts after the given offset. If a state changes
+ * while a stream of current changes runs, that stream omits it and the next one includes it.
  */
 public final class LsmDurableStateStore
     implements DurableStateUpdateStore<Object>,
@@ -53,16 +52,18 @@ public final class LsmDurableStateStore
   }
 
   /**
-   * @param revision one more than that of the state before; 1 for the first
-   * @return fails with an {@link RevisionConflictException} when it is another, and with what the
-   *     serializer throws when the value cannot be serialized
+   * Writes a state.
+   *
+   * @param revision the stored revision plus one; 1 for a new state
+   * @return fails with {@link RevisionConflictException} for any other revision, or with the
+   *     serializer's exception
    */
   @Override
   public CompletionStage<Done> upsertObject(String id, long revision, Object value, String tag) {
     return done(states.put(id, revision, value, tag));
   }
 
-  /** Removes the state with its revision: the next one is 1 again. */
+  /** Removes a state and its revision, so that the next revision is 1. */
   @Override
   @SuppressWarnings("deprecation") // part of the interface
   public CompletionStage<Done> deleteObject(String id) {
@@ -70,9 +71,11 @@ public final class LsmDurableStateStore
   }
 
   /**
-   * @param revision one more than that of the state before
-   * @return fails with a {@link
-   *     org.apache.pekko.persistence.state.exception.DeleteRevisionException} when it is another
+   * Deletes a state's value and advances its revision.
+   *
+   * @param revision the stored revision plus one
+   * @return fails with {@link org.apache.pekko.persistence.state.exception.DeleteRevisionException}
+   *     for any other revision
    */
   @Override
   public CompletionStage<Done> deleteObject(String id, long revision) {
@@ -124,7 +127,10 @@ public final class LsmDurableStateStore
     return Persistence.get(system).getSliceRanges(ranges);
   }
 
-  /** In the order of their bytes; also of states that were deleted with their revision. */
+  /**
+   * Streams the persistence ids in byte order, including those deleted by {@link
+   * #deleteObject(String, long)}.
+   */
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
     return streams.names(log::idsAfter, afterId, limit);

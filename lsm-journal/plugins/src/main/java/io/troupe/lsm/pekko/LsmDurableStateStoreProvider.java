@@ -5,13 +5,11 @@ import io.troupe.lsm.pekko.follow.FollowSettings;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.state.DurableStateStoreProvider;
 
-/** The durable state store, as Pekko looks it up by {@code lsm-journal.durable-state}. */
+/** Provides the durable state store for the plugin id {@code lsm-journal.durable-state}. */
 public final class LsmDurableStateStoreProvider implements DurableStateStoreProvider {
   private final LsmDurableStateStore store;
 
-  /**
-   * @param config of the plugin
-   */
+  /** Called by Pekko with the plugin's configuration. */
   public LsmDurableStateStoreProvider(ExtendedActorSystem system, Config config) {
     SharedStore shared = LsmStores.get(system).shared(config);
     Config common = system.settings().config().getConfig("lsm-journal");

@@ -15,9 +15,7 @@ import scala.jdk.javaapi.FutureConverters;
 public final class LsmJournal extends AsyncWriteJournal {
   private final Events events;
 
-  /**
-   * @param config of the plugin
-   */
+  /** Called by Pekko with the plugin's configuration. */
   public LsmJournal(Config config) {
     this.events = LsmStores.get(context().system()).shared(config).events();
   }

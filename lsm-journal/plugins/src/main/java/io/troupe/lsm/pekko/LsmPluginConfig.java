@@ -9,7 +9,7 @@ import java.util.Map;
 public final class LsmPluginConfig {
   private LsmPluginConfig() {}
 
-  /** All of an ActorSystem's persistence in the store of that directory. */
+  /** Returns a configuration that keeps all of an ActorSystem's persistence in one directory. */
   public static Config forDirectory(Path directory) {
     return ConfigFactory.parseMap(
         Map.of(

@@ -15,9 +15,7 @@ import scala.jdk.javaapi.FutureConverters;
 public final class LsmSnapshotStore extends SnapshotStore {
   private final Snapshots snapshots;
 
-  /**
-   * @param config of the plugin
-   */
+  /** Called by Pekko with the plugin's configuration. */
   public LsmSnapshotStore(Config config) {
     this.snapshots = LsmStores.get(context().system()).shared(config).snapshots();
   }

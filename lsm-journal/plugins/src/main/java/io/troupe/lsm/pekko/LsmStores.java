@@ -18,8 +18,8 @@ import org.apache.pekko.actor.Extension;
 import org.apache.pekko.actor.ExtensionIdProvider;
 
 /**
- * The stores of an ActorSystem: one a directory, opened on first use and closed when the last actor
- * has ended.
+ * The extension that owns an ActorSystem's stores, one per directory. Each opens on first use and
+ * closes after the last actor has stopped.
  */
 public final class LsmStores implements Extension {
   private static final Id ID = new Id();
@@ -33,13 +33,12 @@ public final class LsmStores implements Extension {
     this.system = system;
     this.settings = system.settings().config().getConfig("lsm-journal");
     this.routes = new Routes(settings.getBoolean("query-index"));
-    // When no actor is left to write, and before the ActorSystem counts as terminated: who waits
-    // for
-    // that may open the directory again.
+    // Runs after all actors have stopped but before termination completes, so that a caller that
+    // awaits termination can reopen the directory.
     system.registerOnTermination(this::close);
   }
 
-  /** Of this ActorSystem. */
+  /** Returns the extension of an ActorSystem. */
   public static LsmStores get(ClassicActorSystemProvider system) {
     return ID.get(system);
   }
@@ -55,46 +54,45 @@ public final class LsmStores implements Extension {
   }
 
   /**
-   * What the queries of a journal read.
+   * Returns the read side of a journal.
    *
-   * @param plugin configuration of the journal
-   * @throws IllegalArgumentException when no directory is set
-   * @throws UncheckedIOException when the store cannot be opened
+   * @param plugin the journal's configuration
+   * @throws IllegalArgumentException if no directory is set
+   * @throws UncheckedIOException if the store cannot be opened
    */
   public EventLog eventLog(Config plugin) {
     return shared(plugin).eventLog();
   }
 
   /**
-   * Says who commits what persistence ids write from now on: events, deletions of events, and
-   * durable states, but not snapshots. For ids with a route nothing is remembered from one write to
-   * the next, since others may write meanwhile: what is stored is read each time. So an id that has
-   * had a route must not be without one later on, as long as this ActorSystem runs.
+   * Sets the commit routes for later events, event deletions and durable states; snapshots are
+   * never routed. Routed ids bypass the revision cache, because other nodes may write them. An id
+   * that has had a route must therefore keep one while this ActorSystem runs.
    *
-   * @param byPersistenceId asked for each write, on any thread, so it has to be quick and
-   *     thread-safe; empty: committed in this node's store. What it throws fails the write
+   * @param byPersistenceId returns an id's route, or empty to commit locally. Called for each write
+   *     on any thread, so it must be fast and thread-safe. An exception fails the write
    */
   public void route(Function<String, Optional<CommitRoute>> byPersistenceId) {
     routes.set(byPersistenceId);
   }
 
   /**
-   * As {@link #route}, for ids that have no route by what was said before: parts of a program that
-   * know nothing of each other have routes for ids of their own.
+   * Like {@link #route}, but only for ids that the existing functions do not route. This lets
+   * independent components route their own ids.
    */
   public void addRoute(Function<String, Optional<CommitRoute>> byPersistenceId) {
     routes.add(byPersistenceId);
   }
 
   /**
-   * Done when no write is under way any more that may have been committed by routes of before this
-   * call: from then on an id that has got a route is written by it alone.
+   * Completes when the writes that looked up their route before this call have finished. From then
+   * on, a newly routed id is written only through its route.
    */
   public CompletionStage<Void> settled() {
     return routes.settled();
   }
 
-  /** The store of a plugin: in the directory of its own, or else in the common one. */
+  /** Returns the store in a plugin's own directory, or else in the default directory. */
   SharedStore shared(Config plugin) {
     String own = plugin.hasPath("directory") ? plugin.getString("directory") : "";
     return shared(own.isEmpty() ? settings.getString("directory") : own);

@@ -13,16 +13,16 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Pages of an index whose keys end in ordinals, up to the largest ordinal that may be read: at the
- * time of each read for a live stream, at that of the first for a current one.
+ * Reads pages of an index whose keys end in ordinals, up to the largest readable ordinal. A live
+ * stream refreshes that bound on each read; a current stream fixes it on the first.
  */
 final class OrdinalPages<T> implements Pages<T> {
-  /** Entries looked at in one read, whether they match or not. */
+  /** Maximum number of entries scanned per read, matching or not. */
   private static final int MAX_SCANNED = 10_000;
 
-  /** What one entry of the index leads to. */
+  /** Resolves an index entry to a stream element. */
   interface Entry<T> {
-    /** Empty when it does not match, or when what it names was deleted. */
+    /** Returns empty if the entry does not match or its target was deleted. */
     Optional<Sized<T>> read(Snapshot snapshot, byte[] key, byte[] value);
   }
 

@@ -1,6 +1,6 @@
 package io.troupe.lsm.pekko;
 
-/** How much a stream reads at a time, and thus holds in memory: so many elements, or 1 MiB. */
+/** Limits a page, and thus a stream's memory use, to a number of elements or 1 MiB. */
 record PageLimit(int elements) {
   private static final long MAX_BYTES = 1 << 20;
 

@@ -8,7 +8,7 @@ import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * Objects as bytes, with what is needed to read them again.
+ * Serializes objects together with the serializer id and manifest needed to read them back.
  *
  * <pre>
  *   | serializer id (i32) | manifest (text) | bytes … |
@@ -21,7 +21,7 @@ final class Payload {
     this.serialization = SerializationExtension.get(system);
   }
 
-  /** Throws what the serializer throws, for an object that cannot be serialized. */
+  /** Serializes an object. Serializer exceptions propagate. */
   byte[] encode(Object o) {
     Serializer serializer = serialization.findSerializerFor(o);
     byte[] manifest = Fields.text(Serializers.manifestFor(serializer, o));

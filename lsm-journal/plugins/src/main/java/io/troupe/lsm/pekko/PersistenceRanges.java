@@ -5,21 +5,21 @@ import io.troupe.lsm.group.GroupRanges;
 import java.util.List;
 
 /**
- * The keys under which events and durable states of some persistence ids are kept, for a group that
- * owns them: all that goes to a {@link CommitRoute}, and so without snapshots and without what
- * {@code lsm-journal.query-index} adds.
+ * Computes the key ranges that a replicated group must own for the events and durable states of
+ * some persistence ids. They cover all writes sent to a {@link CommitRoute}, which excludes
+ * snapshots and the {@code lsm-journal.query-index} entries.
  */
 public final class PersistenceRanges {
   private PersistenceRanges() {}
 
-  /** Of one id. */
+  /** Returns the ranges of one persistence id. */
   public static List<GroupRanges.Owned> ofId(String id) {
     byte[] plain = Keys.plain(id);
     KeyRange alone = KeyRange.between(plain, Keys.next(id));
     return of(KeyRange.prefix(Keys.next(id)), alone);
   }
 
-  /** Of all ids that begin like this. */
+  /** Returns the ranges of all persistence ids with a prefix. */
   public static List<GroupRanges.Owned> ofPrefix(String prefix) {
     KeyRange all = KeyRange.prefix(Keys.plain(prefix));
     return of(all, all);

@@ -8,11 +8,14 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.journal.Tagged;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** An atomic write as bytes: nothing in it can be refused any more but by the store. */
+/**
+ * An atomic write that has been serialized and validated, so that only the store can still reject
+ * it.
+ */
 record PreparedWrite(String persistenceId, List<Event> events, RecordBatch changes) {
   record Event(long sequenceNr, byte[] key, byte[] record, List<String> tags) {}
 
-  /** Throws what the serializer throws; also for what would be too large to store. */
+  /** Serializes a write. Throws if serialization fails or the write is too large. */
   static PreparedWrite of(Store store, EventFormat format, AtomicWrite write, long now) {
     RecordBatch changes = new RecordBatch(store);
     List<Event> events = new ArrayList<>(write.size());
@@ -23,7 +26,7 @@ record PreparedWrite(String persistenceId, List<Event> events, RecordBatch chang
       if (event instanceof Tagged tagged) {
         event = tagged.payload();
         tags = List.copyOf(CollectionConverters.asJava(tagged.tags()));
-        tags.forEach(Keys::plain); // refuses what cannot be a key
+        tags.forEach(Keys::plain); // validates the tags as keys
       }
       byte[] record =
           format.encode(

@@ -10,13 +10,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The records that events or states change, for the batch that commits them. What no batch would
- * take is refused when it is added, so that one bad event does not spoil a batch of several.
+ * Collects the record changes of events or states for their commit. Changes are validated as they
+ * are added, so that one invalid event cannot fail a batch of several.
  */
 final class RecordBatch {
   private static final long NO_EPOCH = Long.MAX_VALUE;
 
-  /** What a batch adds to each key and value, at most, and to itself. */
+  /** Upper bound on a batch's encoding overhead, per operation and for the batch itself. */
   private static final int OVERHEAD = 64;
 
   private static final long MAX_BYTES = WriteBatch.MAX_BYTES - (1 << 20);
@@ -36,14 +36,14 @@ final class RecordBatch {
   }
 
   /**
-   * What an event or state changes.
+   * Adds the changes of an event or state.
    *
-   * @param written as its entity gave it to the plugin
+   * @param written the object that the entity passed to the plugin, with any wrappers
    */
   void add(Object written) {
     Object payload = Fenced.payloadOf(written);
     if (written instanceof Fenced fenced) {
-      epoch = Math.min(epoch, fenced.epoch()); // of several the oldest decides
+      epoch = Math.min(epoch, fenced.epoch()); // the oldest epoch applies
     }
     added = true;
     reclaims |= payload instanceof Essential;
@@ -67,8 +67,8 @@ final class RecordBatch {
   }
 
   /**
-   * Counts what else goes into the batch. More than any batch holds is refused here: as a failure
-   * of the commit it would come again with each attempt.
+   * Accounts for bytes that go into the batch. An oversized write is rejected here, because as a
+   * commit failure it would recur on every retry.
    */
   void takes(long more) {
     bytes += more + OVERHEAD;
@@ -78,12 +78,12 @@ final class RecordBatch {
     }
   }
 
-  /** What all that was added is content with. */
+  /** Returns the strictest durability that any added object requires. */
   Durability durability() {
     return added ? weakest : Durability.SYNC;
   }
 
-  /** Has a route commit a batch of all these, under their epoch if they have one. */
+  /** Commits a batch through a route, fenced by the oldest epoch of its change sets, if any. */
   static CompletionStage<Long> commit(CommitRoute route, WriteBatch batch, List<RecordBatch> all) {
     long epoch = all.stream().mapToLong(c -> c.epoch).min().orElse(NO_EPOCH);
     return epoch == NO_EPOCH ? route.commit(batch) : route.commit(batch, epoch);

@@ -3,10 +3,10 @@ package io.troupe.lsm.pekko;
 import java.util.Optional;
 
 /**
- * One record set or deleted.
+ * A put or delete of one record.
  *
  * @param index name of the store's index
- * @param value absent: the record is deleted
+ * @param value the new value, or empty to delete the record
  */
 public record RecordChange(String index, byte[] key, Optional<byte[]> value) {
   public static RecordChange put(String index, byte[] key, byte[] value) {

@@ -19,8 +19,8 @@ public interface RecordedEvent {
   }
 
   /**
-   * What has to be true before the writer is told. Of events that are written together the
-   * strictest counts.
+   * Returns the durability required before the write is acknowledged. For events written together,
+   * the strictest applies.
    */
   default Durability durability() {
     return Durability.SYNC;

@@ -6,11 +6,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
-/** Who commits for which persistence id. Thread-safe. */
+/** Maps persistence ids to their commit routes. Thread-safe. */
 final class Routes {
-  /** Writes for this store whose routes were asked for in one time, until that was closed. */
+  /** Counts the writes that looked up their route between two calls of {@link Routes#settled}. */
   private static final class Period {
-    /** One more than are under way, as long as it is open. */
+    /** The number of in-flight writes, plus one while this generation is current. */
     private final AtomicLong underWay = new AtomicLong(1);
 
     private final CompletableFuture<Void> over = new CompletableFuture<>();
@@ -32,8 +32,10 @@ final class Routes {
   private volatile Function<String, Optional<CommitRoute>> byPersistenceId = id -> Optional.empty();
 
   /**
-   * @param indexed whether the indices of the queries are written: ordinals are those of one store,
-   *     and nobody else can commit them
+   * Creates a registry without routes.
+   *
+   * @param indexed whether the query indices are on. This rules out routes, because ordinals are
+   *     local to one store
    */
   Routes(boolean indexed) {
     this.indexed = indexed;
@@ -49,9 +51,9 @@ final class Routes {
   }
 
   /**
-   * Writes something for an id.
+   * Runs a write and tracks it as in flight.
    *
-   * @param write given the route of the id, as {@link #of}
+   * @param write receives the id's route, as returned by {@link #of}
    */
   <T> CompletionStage<T> write(
       String id, Function<Optional<CommitRoute>, CompletionStage<T>> write) {
@@ -70,7 +72,7 @@ final class Routes {
     return written.whenComplete((done, failure) -> entered.leave());
   }
 
-  /** Done when nothing is under way any more that may have gone by routes of before. */
+  /** Completes when the writes that may have used earlier routes have finished. */
   synchronized CompletionStage<Void> settled() {
     Period before = period;
     period = new Period();
@@ -85,10 +87,10 @@ final class Routes {
   }
 
   /**
-   * The route of an id; empty when its changes are for this store. To be asked before anything is
-   * read of what the changes rest on.
+   * Returns an id's route, or empty for local commits. Call before reading any state that the write
+   * depends on.
    *
-   * @throws IllegalStateException when it has a route that cannot be gone
+   * @throws IllegalStateException if the id has a route while the query indices are on
    */
   Optional<CommitRoute> of(String id) {
     Optional<CommitRoute> route = byPersistenceId.apply(id);

@@ -7,8 +7,8 @@ import java.util.concurrent.Executor;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
- * A store and what stands on it once, however many plugins use it: two of each would not know of
- * each other's writes.
+ * A store and the components built on it. All plugins that use the store share them, because
+ * separate instances would not see each other's writes.
  */
 record SharedStore(
     Store store,

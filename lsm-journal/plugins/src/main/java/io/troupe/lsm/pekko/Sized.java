@@ -1,4 +1,4 @@
 package io.troupe.lsm.pekko;
 
-/** Something read, and how many bytes it has in the store. */
+/** A query result and its stored size in bytes. */
 record Sized<T>(T element, int bytes) {}

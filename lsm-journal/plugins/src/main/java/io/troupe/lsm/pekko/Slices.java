@@ -5,12 +5,12 @@ import java.util.Arrays;
 import org.apache.pekko.persistence.typed.PersistenceId;
 
 /**
- * Some of the slices that the entities of a type are divided into.
+ * A range of the slices into which Pekko partitions the entities of a type.
  *
- * <p>Entries of the logs carry the slice: {@code | slice (u16) | key |}.
+ * <p>Log index entries have the form {@code | slice (u16) | key |}.
  *
- * @param min first slice, included
- * @param max last slice, included
+ * @param min first slice, inclusive
+ * @param max last slice, inclusive
  */
 record Slices(String entityType, int min, int max) {
   private static final int COUNT = 1024;
@@ -22,7 +22,7 @@ record Slices(String entityType, int min, int max) {
     }
   }
 
-  /** The number that Pekko's extension gives, too. */
+  /** Returns an id's slice, as Pekko's persistence extension computes it. */
   static int of(String persistenceId) {
     return Math.abs(persistenceId.hashCode() % COUNT);
   }

@@ -17,8 +17,8 @@ import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * Snapshots of entities. What they are selected by is apart from what they contain, so that looking
- * for one among many reads one content.
+ * Stores entity snapshots. Headers are stored apart from contents, so a search reads only the
+ * selected snapshot's content.
  *
  * <pre>
  *   index           key                  value
@@ -26,7 +26,7 @@ import scala.jdk.javaapi.OptionConverters;
  *   snapshots.data  persistence id, nr   the snapshot
  * </pre>
  *
- * Metadata and snapshot are as {@link Payload} has them.
+ * <p>Metadata and snapshots are encoded by {@link Payload}.
  */
 final class Snapshots {
   private static final byte FORMAT = 2;
@@ -74,7 +74,7 @@ final class Snapshots {
     return Optional.empty();
   }
 
-  /** Fails with what the serializer throws when it cannot be serialized. */
+  /** Saves a snapshot. Fails with the serializer's exception if it cannot be serialized. */
   CompletionStage<Void> save(SnapshotMetadata metadata, Object snapshot) {
     byte[] key;
     byte[] header;
@@ -91,7 +91,7 @@ final class Snapshots {
       return CompletableFuture.failedFuture(e);
     }
     WriteBatch batch = new WriteBatch().put(headers, key, header).put(data, key, bytes);
-    // Of an entity that deletes events with each snapshot it frees more than it takes.
+    // If the entity deletes events after each snapshot, the snapshot frees more space than it uses.
     return commit(snapshot instanceof Essential ? batch.reclaiming() : batch);
   }
 
@@ -116,7 +116,7 @@ final class Snapshots {
     return in.hasRemaining() ? metadata.withMetadata(payload.decode(in)) : metadata;
   }
 
-  /** Deletes one; a timestamp of 0 stands for any. */
+  /** Deletes one snapshot. A timestamp of 0 matches any. */
   CompletionStage<Void> delete(SnapshotMetadata one) {
     long number = one.sequenceNr();
     return delete(
@@ -133,7 +133,7 @@ final class Snapshots {
             .thenComposeAsync(x -> deleteBatch(id, criteria), blocking);
   }
 
-  /** Deletes a bounded number and goes on until nothing is left. */
+  /** Deletes the matching snapshots in bounded batches. */
   private CompletionStage<Void> deleteBatch(String id, SnapshotSelectionCriteria criteria) {
     WriteBatch batch = new WriteBatch();
     int found = 0;

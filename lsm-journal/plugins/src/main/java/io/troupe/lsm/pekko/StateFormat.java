@@ -5,15 +5,15 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * A record of the durable state store.
+ * Encodes and decodes durable state records.
  *
  * <pre>
  *   0        1          9         17          25
  *   | format | revision | ordinal | timestamp | tag (text) | present (u8) | payload … |
  * </pre>
  *
- * A deleted state leaves its revision behind, since revisions go on after a delete; the payload is
- * not there then.
+ * <p>A deleted state keeps a record without a payload, because its revisions continue after the
+ * deletion.
  */
 final class StateFormat {
   private static final byte FORMAT = 2;
@@ -26,20 +26,20 @@ final class StateFormat {
     this.payload = payload;
   }
 
-  /** What a writer has to know of the state before. */
+  /** The fields of the previous state that a writer needs. */
   record Head(long revision, long ordinal, String tag) {
-    /** Of a state that was never written. */
+    /** The header of a state that was never written. */
     static final Head NONE = new Head(0, 0, "");
   }
 
-  /** A stored state; without a value it was deleted. */
+  /** A decoded state. The value is empty if the state was deleted. */
   record Stored(Head head, long timestamp, Optional<Object> value) {}
 
   byte[] payload(Object value) {
     return payload.encode(value);
   }
 
-  /** The ordinal is stamped in when the record is committed. */
+  /** Encodes a record. The ordinal is filled in at commit time. */
   byte[] encode(long revision, String tag, long timestamp, Optional<byte[]> payload) {
     byte[] text = Fields.text(tag);
     long size = FIXED_BYTES + Fields.size(text) + 1L + payload.map(p -> p.length).orElse(0);

@@ -4,7 +4,7 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.Store;
 
 /**
- * Where durable states are; keys are those of {@link Keys}.
+ * The durable state store's indices. {@link Keys} defines the key encodings.
  *
  * <pre>
  *   index       key               value
@@ -13,7 +13,7 @@ import io.troupe.lsm.Store;
  *   state.tags  tag, ordinal      persistence id, likewise
  * </pre>
  *
- * The last two are written with {@code lsm-journal.query-index} only.
+ * <p>The last two are written only if {@code lsm-journal.query-index} is on.
  */
 record StateIndices(Index states, Index log, Index tags) {
   static final String STATES = "state";

@@ -13,7 +13,7 @@ import org.apache.pekko.persistence.query.DurableStateChange;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.UpdatedDurableState;
 
-/** What the queries of the durable state store read; all of it may block. */
+/** The blocking read side of the durable state store's queries. */
 final class StateLog {
   private final Store store;
   private final StateIndices indices;
@@ -31,7 +31,7 @@ final class StateLog {
     this.indexed = indexed;
   }
 
-  /** Raised when changes can be read. */
+  /** Returns the notifier that signals newly readable changes. */
   Signals signals() {
     return signals;
   }
@@ -62,7 +62,7 @@ final class StateLog {
         live);
   }
 
-  /** Persistence ids that have a state or had one, in the order of their bytes. */
+  /** Returns, in byte order, persistence ids that have or had a state. */
   List<String> idsAfter(Optional<String> after, int limit) {
     return Keys.namesAfter(store, indices.states(), after, limit);
   }

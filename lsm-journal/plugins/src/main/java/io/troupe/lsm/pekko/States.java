@@ -17,12 +17,12 @@ import java.util.function.BiFunction;
 import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
 
 /**
- * Durable states of one store, behind the Java and the Scala side of all plugins that use it. A
- * state, the records that it changes and its entries in the queries' indices are one batch.
+ * Stores the durable states of all Java and Scala plugins that share one store. A state, its record
+ * changes and its query index entries form one batch.
  *
- * <p>An entity is the only writer of its state and knows its revision, so that a first revision or
- * a successor is all that can come; the check is against a second writer. It is made before the
- * commit, in the id's turn: a {@link CommitRoute} takes no batch that expects something.
+ * <p>An entity is its state's only writer and knows the revision, so the revision check only guards
+ * against a second writer. It runs before the commit, serialized per id, because a {@link
+ * CommitRoute} does not accept preconditions.
  */
 final class States {
   private static final Executor INLINE = Runnable::run;
@@ -39,7 +39,9 @@ final class States {
   private final Heads<Head> heads = new Heads<>();
 
   /**
-   * @param indexed whether the indices of the queries are written
+   * Creates the storage.
+   *
+   * @param indexed whether to maintain the query indices
    */
   States(
       Store store,
@@ -60,7 +62,7 @@ final class States {
     this.turns = new Turns(blocking);
   }
 
-  /** After what is under way. */
+  /** Reads a state after the id's in-flight operations complete. */
   CompletionStage<Stored> get(String id) {
     return turns.take(
         id,
@@ -71,7 +73,7 @@ final class States {
         });
   }
 
-  /** Runs the reads of an id, and its turns that had to wait. */
+  /** Returns the executor for an id's reads and queued operations. */
   private Executor executorOf(String id) {
     return work -> (routes.readsStateInline(id) ? INLINE : blocking).execute(work);
   }
@@ -92,7 +94,7 @@ final class States {
     return stored;
   }
 
-  /** Writes a state; fails with what the serializer throws when it cannot be serialized. */
+  /** Writes a state. Fails with the serializer's exception if it cannot be serialized. */
   CompletionStage<Void> put(String id, long revision, Object value, String tag) {
     byte[] record;
     RecordBatch changes = new RecordBatch(store);
@@ -119,7 +121,7 @@ final class States {
                     new RevisionConflictException(refusal("write", id, head, revision))));
   }
 
-  /** Removes the value; the revision goes on, and readers of changes see the deletion. */
+  /** Deletes the value and advances the revision. Change streams emit the deletion. */
   CompletionStage<Void> delete(String id, long revision) {
     return withHead(
         id,
@@ -146,7 +148,7 @@ final class States {
         + revision;
   }
 
-  /** Removes the state with its revision and its entries, whatever the revision is. */
+  /** Unconditionally removes a state, its revision and its index entries. */
   CompletionStage<Void> forget(String id) {
     return withHead(
         id,
@@ -159,7 +161,7 @@ final class States {
         });
   }
 
-  /** A write in its turn, given who commits it and what is stored. */
+  /** Runs a write, serialized per id, with the id's route and stored header. */
   private CompletionStage<Void> withHead(
       String id, BiFunction<Optional<CommitRoute>, Head, CompletionStage<Void>> write) {
     return turns.take(

@@ -8,13 +8,13 @@ import org.apache.pekko.persistence.PersistentRepr;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * An event as the journal has it.
+ * An event read from the journal.
  *
- * @param ordinal its place among all events of the store, from 1; 0 when it was written without
- *     {@code lsm-journal.query-index}
- * @param timestamp when it was written, in milliseconds since 1970
- * @param manifest of the event adapter that wrote it
- * @param metadata of replicated event sourcing
+ * @param ordinal its position among all events of the store, from 1; 0 if written without {@code
+ *     lsm-journal.query-index}
+ * @param timestamp the write time in epoch milliseconds
+ * @param manifest the manifest of the event adapter that wrote it
+ * @param metadata the metadata of replicated event sourcing
  */
 public record StoredEvent(
     String persistenceId,

@@ -8,9 +8,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * One turn at a time for a persistence id, in the order of asking: checking what is stored and
- * writing the successor are not torn apart by another writer, and who recovers sees what his
- * predecessor had under way. An entity waits for its own writes, so that nobody else waits here.
+ * Runs asynchronous tasks one at a time per persistence id, in FIFO order. This makes
+ * check-then-write atomic, and lets a recovering entity see its predecessor's in-flight writes. An
+ * entity awaits its own writes, so tasks rarely queue.
  */
 final class Turns {
   private final Map<String, CompletableFuture<?>> last = new HashMap<>();
@@ -24,7 +24,9 @@ final class Turns {
     return take(id, executor, turn);
   }
 
-  /** As {@link #take(String, Supplier)}, with the executor that starts a turn that had to wait. */
+  /**
+   * Like {@link #take(String, Supplier)}, with the executor that starts the task if it had to wait.
+   */
   <T> CompletionStage<T> take(String id, Executor afterWait, Supplier<CompletionStage<T>> turn) {
     CompletableFuture<T> mine = new CompletableFuture<>();
     CompletableFuture<?> before;

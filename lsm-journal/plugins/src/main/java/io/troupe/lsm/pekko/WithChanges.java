@@ -12,7 +12,7 @@ import java.util.List;
 public record WithChanges(
     Object payload, List<RecordChange> changes, boolean reclaims, Durability durability)
     implements RecordedEvent {
-  /** The object to serialize for something that a writer gave to a plugin. */
+  /** Returns the object to serialize, without its wrappers. */
   static Object payloadOf(Object written) {
     Object unfenced = Fenced.payloadOf(written);
     return unfenced instanceof WithChanges with ? with.payload() : unfenced;

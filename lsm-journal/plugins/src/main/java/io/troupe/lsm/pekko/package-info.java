@@ -1,15 +1,14 @@
 /**
- * Pekko Persistence over the store: journal, snapshot store and durable state store, with their
- * queries, share one {@link io.troupe.lsm.Store} in a directory.
+ * Pekko Persistence plugins. The journal, snapshot store and durable state store, with their
+ * queries, share one {@link io.troupe.lsm.Store} per directory.
  *
- * <p>What makes them more than storage of bytes: an event or state that is a {@link
- * io.troupe.lsm.pekko.RecordedEvent} is committed in one atomic batch with the records that it
- * changes.
+ * <p>An event or state that implements {@link io.troupe.lsm.pekko.RecordedEvent} is committed in
+ * one atomic batch with the records that it changes.
  *
- * <p>Start at {@code SharedStore}, which puts the parts together; {@code Events}, {@code States}
- * and {@code Snapshots} are what the plugins Pekko starts stand on. Who keeps what under which key
- * is in {@code EventIndices}, {@code StateIndices} and {@code Snapshots}; why no query misses an
- * event in {@code CommitOrder}.
+ * <p>Start at {@code SharedPluginStore}, which assembles the components. {@code
+ * JournalEventStorage}, {@code DurableStateStorage} and {@code EntitySnapshotStorage} implement the
+ * plugins. The key layouts are in {@code EventIndices}, {@code DurableStateIndices} and {@code
+ * EntitySnapshotStorage}. {@code QueryOffsetSequencer} explains why no query misses an event.
  */
 @NullMarked
 package io.troupe.lsm.pekko;

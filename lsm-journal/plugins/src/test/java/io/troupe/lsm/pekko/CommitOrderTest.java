@@ -39,7 +39,7 @@ final class CommitOrderTest {
       List<Long> seen = new ArrayList<>();
       Pulled.await(put(order, index, 1, seen));
 
-      // Its condition does not hold.
+      // This commit's precondition fails.
       CompletionStage<Long> refused =
           order.commit(
               1,

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two nodes, of which either may write what both have. */
+/** Tests commit routes with two nodes, either of which may write the shared data. */
 final class CommitRouteTest {
   private static final String SPECIAL =
       """
@@ -52,7 +52,7 @@ final class CommitRouteTest {
 
   private final Both both = new Both();
 
-  /** Applies everything on both nodes, and remembers what it was. */
+  /** Applies each batch on both nodes and records it. */
   private static final class Both implements CommitRoute {
     final ConcurrentLinkedQueue<WriteBatch> batches = new ConcurrentLinkedQueue<>();
 
@@ -147,7 +147,7 @@ final class CommitRouteTest {
     return Objects.requireNonNull(second);
   }
 
-  /** Ids that begin with "both" have a route. */
+  /** Routes the ids that begin with "both". */
   private static void route(Node node, CommitRoute route) {
     LsmStores.get(node.system())
         .route(id -> id.startsWith("both") ? Optional.of(route) : Optional.empty());
@@ -216,7 +216,7 @@ final class CommitRouteTest {
     assertThat(highest.toCompletableFuture()).isNotDone();
     committed.complete(7L);
     await(written);
-    assertThat(await(highest)).isZero(); // as the store has it, whatever was written
+    assertThat(await(highest)).isZero(); // read from the store, which this route never updated
   }
 
   @Test
@@ -264,7 +264,7 @@ final class CommitRouteTest {
     assertThat(highest(b(), "added-too")).isEqualTo(1);
   }
 
-  /** Takes what was read under the epoch that it has now. */
+  /** Accepts fenced batches only in its current epoch. */
   private static final class OfEpoch implements CommitRoute {
     volatile long epoch = 1;
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import scala.jdk.javaapi.FutureConverters;
 
-/** What Pekko asks of a durable state store, and its queries. */
+/** Tests Pekko's contract for a durable state store and its queries. */
 final class DurableStateContractTest {
   @TempDir Path directory;
   private @Nullable Node started;
@@ -149,7 +149,7 @@ final class DurableStateContractTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // has to work as long as it is there
+  @SuppressWarnings("deprecation") // deprecated, but still supported
   void forgetsAStateWithItsRevision() {
     put("a", 1, "one", "t");
     put("a", 2, "two", "t");
@@ -263,7 +263,7 @@ final class DurableStateContractTest {
     assertThat(shown(all(store().currentChanges("t", offset)))).containsExactly("c/1=three");
   }
 
-  @SuppressWarnings("deprecation") // has to work as long as it is there
+  @SuppressWarnings("deprecation") // deprecated, but still supported
   private void forget(String id) {
     await(store().deleteObject(id));
   }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which writes wait for a sync. */
+/** Tests which journal writes wait for a sync. */
 final class EventDurabilityTest {
   private static final String NOTES =
       """
@@ -30,7 +30,7 @@ final class EventDurabilityTest {
   @TempDir Path directory;
   private final AtomicInteger number = new AtomicInteger();
 
-  /** An event that is content with less than a sync, or not. Public for Pekko. */
+  /** An event with a chosen durability. Public for Pekko. */
   public record Note(Durability durability) implements RecordedEvent {
     @Override
     public List<RecordChange> changes() {
@@ -39,7 +39,7 @@ final class EventDurabilityTest {
     }
   }
 
-  /** Public for Pekko to make it. */
+  /** Serializes notes. Public so that Pekko can instantiate it. */
   public static final class Notes extends SerializerWithStringManifest {
     @Override
     public int identifier() {
@@ -66,7 +66,7 @@ final class EventDurabilityTest {
     return Arrays.stream(durabilities).map(Note::new).toList();
   }
 
-  /** How often the log is synced for a write; an event is a string or a note. */
+  /** Performs a write and returns the number of log syncs. Each event is a string or a note. */
   private long syncsOf(Node node, JournalProbe probe, List<?>... writes) {
     long before = node.store().stats().syncs();
     List<AtomicWrite> atomic =

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What Pekko asks of a journal, message by message. Each test has five events to begin with. */
+/** Tests Pekko's journal contract at the message level. Each test starts with five events. */
 final class JournalContractTest {
   private static final long MAX = Long.MAX_VALUE;
 

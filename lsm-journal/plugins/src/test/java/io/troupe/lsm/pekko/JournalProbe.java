@@ -17,7 +17,7 @@ import org.apache.pekko.testkit.TestProbe;
 import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Speaks with a journal as a persistent actor does. */
+/** Drives a journal with the protocol of a persistent actor. */
 final class JournalProbe {
   private static final int INSTANCE = 1;
 
@@ -50,7 +50,7 @@ final class JournalProbe {
     return AtomicWrite.apply(CollectionConverters.asScala(List.of(events)).toSeq());
   }
 
-  /** Events {@code e-<number>}, each in an atomic write of its own. */
+  /** Writes the events {@code e-<number>}, each in its own atomic write. */
   void write(long from, long to) {
     writeAll(LongStream.rangeClosed(from, to).mapToObj(n -> atomic(event(n, "e-" + n))).toList());
     for (long n = from; n <= to; n++) {
@@ -59,7 +59,7 @@ final class JournalProbe {
     }
   }
 
-  /** Awaits the answer for the whole; those for each event follow. */
+  /** Sends writes and awaits the overall reply. The per-event replies follow. */
   void writeAll(List<AtomicWrite> writes) {
     send(writes);
     probe.expectMsg(JournalProtocol.WriteMessagesSuccessful$.MODULE$);
@@ -78,7 +78,7 @@ final class JournalProbe {
     return probe.expectMsgClass(scala.jdk.javaapi.DurationConverters.toScala(Node.LIMIT), message);
   }
 
-  /** What a replay brought. */
+  /** The result of a replay. */
   record Replay(List<PersistentRepr> events, long highest) {
     List<Object> payloads() {
       return events.stream().<Object>map(PersistentRepr::payload).toList();

@@ -11,7 +11,7 @@ import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.testkit.TestProbe;
 import org.apache.pekko.testkit.javadsl.TestKit;
 
-/** An ActorSystem with its store in a directory; can be started again. */
+/** A restartable ActorSystem with its store in a directory. */
 public final class Node implements AutoCloseable {
   public static final Duration LIMIT = Duration.ofSeconds(15);
 
@@ -29,9 +29,7 @@ public final class Node implements AutoCloseable {
     return in(directory, "");
   }
 
-  /**
-   * @param special configuration of the test
-   */
+  /** Starts a node with test-specific configuration. */
   public static Node in(Path directory, String special) {
     return new Node(directory, ConfigFactory.parseString(special));
   }

@@ -11,12 +11,12 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.LongRange;
 
-/** Ids are apart, also where one begins like another. */
+/** Checks that the ranges of different ids are disjoint, even if one id is a prefix of another. */
 final class PersistenceRangesTest {
   private static final List<String> PLAIN =
       List.of(EventIndices.HIGHEST, EventIndices.DELETED, StateIndices.STATES);
 
-  /** Short ones of few characters, of which NUL is written in a way of its own. */
+  /** Generates short ids from a small alphabet that includes NUL, which is escaped. */
   @Provide
   Arbitrary<String> ids() {
     return Arbitraries.strings()

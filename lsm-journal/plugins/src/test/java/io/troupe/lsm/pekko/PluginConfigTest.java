@@ -27,7 +27,7 @@ import org.apache.pekko.testkit.TestProbe;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How the plugins are set up, and what an application sees of it. */
+/** Tests the plugins' configuration and its effects on applications. */
 final class PluginConfigTest {
   @TempDir Path directory;
 
@@ -130,7 +130,9 @@ final class PluginConfigTest {
     }
   }
 
-  /** Tags what is written, and makes two events of what is read. Public for Pekko to make it. */
+  /**
+   * Tags events on write and splits each in two on read. Public so that Pekko can instantiate it.
+   */
   public static final class Split implements EventAdapter {
     @Override
     public String manifest(Object event) {
@@ -168,7 +170,7 @@ final class PluginConfigTest {
     }
   }
 
-  /** A classic persistent actor that tells what happens to it. */
+  /** A classic persistent actor that reports its recovery and writes to a listener. */
   private static final class Recorder extends AbstractPersistentActor {
     private final ActorRef told;
     private final List<Object> state = new ArrayList<>();

@@ -14,7 +14,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The sample of docs/persistence-plugin.md, as it stands there. */
+/** Compiles and runs the example in docs/persistence-plugin.md. */
 final class PluginSampleTest {
   private static final Path PAGE = Path.of("../../docs/persistence-plugin.md");
 

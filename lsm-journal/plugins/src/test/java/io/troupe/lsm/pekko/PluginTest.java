@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The three plugins under real entities, over restarts of the ActorSystem. */
+/** Tests the three plugins with real entities, across restarts of the ActorSystem. */
 final class PluginTest {
   private static final Duration LIMIT = Duration.ofSeconds(15);
 

@@ -12,7 +12,7 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
 import org.apache.pekko.stream.javadsl.Source;
 
-/** A stream whose elements are asked for one by one. */
+/** Pulls a stream's elements one at a time. */
 public final class Pulled<T> {
   private final SinkQueueWithCancel<T> queue;
 
@@ -25,7 +25,7 @@ public final class Pulled<T> {
         source.runWith(Sink.<T>queue().addAttributes(Attributes.inputBuffer(1, 1)), system));
   }
 
-  /** All elements of a stream that ends. */
+  /** Collects all elements of a finite stream. */
   public static <T> List<T> all(Source<T, NotUsed> source, ActorSystem system) {
     return await(source.runWith(Sink.seq(), system));
   }
@@ -34,7 +34,7 @@ public final class Pulled<T> {
     return stage.toCompletableFuture().orTimeout(Node.LIMIT.toSeconds(), TimeUnit.SECONDS).join();
   }
 
-  /** Of the next element; completes later when there is none yet. */
+  /** Requests the next element. The stage completes when one is available. */
   public CompletionStage<Optional<T>> ask() {
     return queue.pull();
   }

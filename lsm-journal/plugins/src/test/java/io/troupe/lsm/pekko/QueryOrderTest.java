@@ -32,15 +32,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Many writers at once, and readers that stop and go on: each reader sees each event once, in the
- * one order that all readers see.
+ * Runs concurrent writers against readers that stop and resume. Every reader must see each event
+ * once, and all in the same order.
  */
 final class QueryOrderTest {
   private static final int WRITERS = 4;
   private static final int WRITES = 150;
   private static final int IDS = 5;
 
-  /** What a reader saw. */
   private record Seen(long offset, String persistenceId, long sequenceNr) {}
 
   private record Planned(String persistenceId, long sequenceNr, Set<String> tags) {}
@@ -111,7 +110,7 @@ final class QueryOrderTest {
     return writes;
   }
 
-  /** Without waiting for one write before the next, as far as they are of different entities. */
+  /** Executes a plan, pipelining the writes of different entities. */
   private static void write(Events events, List<List<Planned>> plan) {
     List<CompletionStage<?>> underWay = new ArrayList<>();
     for (List<Planned> write : plan) {
@@ -140,7 +139,7 @@ final class QueryOrderTest {
     underWay.forEach(Pulled::await);
   }
 
-  /** Reads that many events, in streams that are given up and resumed at random. */
+  /** Reads {@code expected} events, cancelling and resuming the stream at random. */
   private static List<Seen> follow(
       Function<Offset, Source<Seen, NotUsed>> query, int expected, long seed, Node node) {
     Random random = new Random(seed);

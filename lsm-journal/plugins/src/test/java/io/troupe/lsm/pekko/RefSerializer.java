@@ -9,13 +9,13 @@ import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * Writes actor references as paths, which is right only while the plugin has told the serializer
- * for which system it works. Public for Pekko to make it.
+ * Serializes actor references as paths, which works only if the plugin has set the transport
+ * information. Public so that Pekko can instantiate it.
  */
 public final class RefSerializer extends SerializerWithStringManifest {
   private final ExtendedActorSystem system;
 
-  /** What refers to an actor. */
+  /** A payload that contains an actor reference. */
   public record Payload(ActorRef ref) {}
 
   public RefSerializer(ExtendedActorSystem system) {

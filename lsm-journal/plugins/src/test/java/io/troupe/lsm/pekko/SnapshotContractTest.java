@@ -26,7 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 import scala.jdk.javaapi.DurationConverters;
 import scala.jdk.javaapi.OptionConverters;
 
-/** What Pekko asks of a snapshot store. Each test has snapshots 11 to 15, of times 1011 to 1015. */
+/**
+ * Tests Pekko's snapshot store contract. Each test starts with snapshots 11 to 15, with timestamps
+ * 1011 to 1015.
+ */
 final class SnapshotContractTest {
   private static final long MAX = Long.MAX_VALUE;
 
@@ -49,7 +52,7 @@ final class SnapshotContractTest {
   void saveFive(TestInfo test) {
     asking = node().probe();
     id = test.getDisplayName();
-    // Not by message: then the time would be that of the clock.
+    // Save directly, because the plugin actor would replace the timestamp with the current time.
     var config = node().system().settings().config().getConfig("lsm-journal.snapshot-store");
     Snapshots snapshots = LsmStores.get(node().system()).shared(config).snapshots();
     for (int n = 11; n <= 15; n++) {

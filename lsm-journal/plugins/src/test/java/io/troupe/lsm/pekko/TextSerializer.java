@@ -3,7 +3,10 @@ package io.troupe.lsm.pekko;
 import java.nio.charset.StandardCharsets;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
-/** Events and states of the tests as text; "unserializable" is not. Public for Pekko to make it. */
+/**
+ * Serializes the tests' events and states as text, and fails for "unserializable". Public so that
+ * Pekko can instantiate it.
+ */
 public final class TextSerializer extends SerializerWithStringManifest {
   @Override
   public int identifier() {

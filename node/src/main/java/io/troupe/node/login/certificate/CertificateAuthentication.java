@@ -27,7 +27,7 @@ public final class CertificateAuthentication implements Authentication {
     NameField field = NameField.parse(LoginSettings.required(config, "certificate.name"));
     Path file = Path.of(LoginSettings.required(config, "certificate.authorities"));
     var unused = Issuers.read(file);
-    // Read each time, so that a new list of revoked ones counts at once.
+    // Reread the file for each login, so that a new CRL takes effect immediately.
     return (proof, now) ->
         proof instanceof Proof.Certificate shown
             ? check(shown.chain(), Issuers.read(file), field, now)

@@ -1,6 +1,6 @@
 /**
- * Certificates of people, by another authority than the cluster has. TLS has shown that the caller
- * has the private key; all else is checked here.
+ * Logins with user certificates from an external CA. TLS has proven that the caller has the private
+ * key; this package verifies everything else.
  */
 @NullMarked
 package io.troupe.node.login.certificate;

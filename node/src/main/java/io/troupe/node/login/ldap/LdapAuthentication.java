@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
 
-/** {@code ldap}: finds the user's entry, and binds as that with the password. */
+/** {@code ldap}: finds the user's entry, and binds to its DN with the password. */
 public final class LdapAuthentication implements Authentication {
   @Override
   public String name() {

@@ -11,7 +11,7 @@ import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.directory.SearchResult;
 
-/** What a search has found. */
+/** An entry returned by an LDAP search. */
 record LdapEntry(String dn, Map<String, List<String>> attributes) {
   static LdapEntry of(SearchResult result) throws NamingException {
     Map<String, List<String>> attributes = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -26,7 +26,7 @@ record LdapEntry(String dn, Map<String, List<String>> attributes) {
     return attributes.getOrDefault(attribute, List.of());
   }
 
-  /** A uid or gid. */
+  /** Parses an attribute as a uid or gid. */
   int number(String attribute) throws IOException {
     try {
       return Integer.parseUnsignedInt(String.join(" ", values(attribute)));

@@ -27,15 +27,15 @@ import javax.naming.directory.SearchResult;
 import javax.naming.ldap.LdapName;
 import javax.net.SocketFactory;
 
-/** The server that {@code troupe.login.ldap} names. Thread-safe. */
+/** A client of the server configured in {@code troupe.login.ldap}. Thread-safe. */
 final class LdapServer {
-  /** Of each wait. */
+  /** Applies to each connect, read and search. */
   private static final int LIMIT_MILLIS = 3_000;
 
   private static final int MOST_ENTRIES = 10_000;
   private static final Pattern COMPAT = Pattern.compile("(?i)(^|,) *cn=compat, *dc=");
 
-  /** As whom a connection is bound. */
+  /** The DN and password of a bind. */
   private record Credentials(String dn, String password) {
     @Override
     public String toString() {
@@ -115,7 +115,7 @@ final class LdapServer {
     return COMPAT.matcher(entry.dn()).find() && !COMPAT.matcher(base.toString()).find();
   }
 
-  /** Only one of an entry's names counts, so that a revocation covers all keys of a person. */
+  /** Picks one canonical name of an entry, so that a revocation covers all keys of a person. */
   private Optional<String> nameOf(LdapEntry entry) {
     List<String> all = entry.values(filters.userAttribute()).stream().sorted().toList();
     return all.stream()
@@ -146,7 +146,7 @@ final class LdapServer {
             found.add(LdapEntry.of(results.next()));
           }
         } catch (PartialResultException e) {
-          return found; // all that is left are references to other servers, which are not believed
+          return found; // only referrals remain, which are not trusted
         } finally {
           results.close();
         }
@@ -159,10 +159,10 @@ final class LdapServer {
     }
   }
 
-  /** Whether that is the entry's password. */
+  /** Whether the server accepts this password for the entry. */
   boolean binds(LdapEntry entry, String password) throws IOException {
     if (password.isEmpty()) {
-      return false; // a server may take it, for an anonymous bind: RFC 4513, 5.1.2
+      return false; // a server may accept it as an anonymous bind: RFC 4513, 5.1.2
     }
     try {
       connect(Optional.of(new Credentials(entry.dn(), password))).close();
@@ -170,7 +170,7 @@ final class LdapServer {
     } catch (NamingSecurityException
         | OperationNotSupportedException
         | InvalidAttributeValueException e) {
-      return false; // by the last two some servers tell of a locked account
+      return false; // some servers report a locked account with the last two
     } catch (NamingException e) {
       throw failure(e);
     }

@@ -7,8 +7,8 @@ import javax.naming.NamingException;
 import javax.net.SocketFactory;
 
 /**
- * Public for JNDI alone, which takes a factory of sockets only as the name of a class, and asks
- * that for one on the thread that connects.
+ * Passes a socket factory to JNDI, which accepts only a class name and obtains an instance on the
+ * connecting thread. Public only for JNDI.
  */
 public final class LdapSockets extends SocketFactory {
   private static final ScopedValue<SocketFactory> CURRENT = ScopedValue.newInstance();
@@ -17,7 +17,7 @@ public final class LdapSockets extends SocketFactory {
 
   private LdapSockets() {}
 
-  /** Connects with those. */
+  /** Runs a connection attempt with the given socket factory. */
   static <T> T with(SocketFactory sockets, ScopedValue.CallableOp<T, NamingException> connect)
       throws NamingException {
     return ScopedValue.where(CURRENT, sockets).call(connect);

@@ -1,6 +1,6 @@
 /**
- * Passwords and accounts (RFC 2307) of an LDAP server. Each question has connections of its own, so
- * nothing is kept that a restart of the server, or a change in it, could outdate.
+ * Passwords and accounts (RFC 2307) from an LDAP server. Each request opens its own connections and
+ * nothing is cached, so server restarts and changes cannot leave stale state.
  */
 @NullMarked
 package io.troupe.node.login.ldap;

@@ -26,13 +26,14 @@ import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 
 /**
- * The keys by which a provider signs now, found as OpenID Connect Discovery 1.0 says. Thread-safe.
+ * Caches a provider's current signing keys, found through OpenID Connect Discovery 1.0.
+ * Thread-safe.
  */
 final class ProviderKeys {
-  /** For so long a key counts that the provider has taken back. */
+  /** A key that the provider has removed is still accepted for at most this long. */
   private static final Duration KEPT = Duration.ofMinutes(5);
 
-  /** Anybody can name a key that is unknown; the provider is not asked more often for that. */
+  /** Limits requests to the provider, because anyone can send a token that names an unknown key. */
   private static final Duration PAUSE = Duration.ofSeconds(10);
 
   private static final long LIMIT_SECONDS = 4;
@@ -51,7 +52,7 @@ final class ProviderKeys {
     this.tls = tls;
   }
 
-  /** Those that may have signed what has that header. */
+  /** Returns the keys that could have signed a token with this header. */
   synchronized List<JWK> fitting(JWSHeader header, Instant now) throws IOException {
     JWKSelector selector = new JWKSelector(JWKMatcher.forJWSHeader(header));
     if (isWithin(KEPT, fetched, now) && !selector.select(keys).isEmpty()) {
@@ -64,7 +65,7 @@ final class ProviderKeys {
         fetched = now;
         failure = Optional.empty();
       } catch (IOException | ParseException | RuntimeException e) {
-        // Whatever the parser throws: the former keys must not pass for fresh ones.
+        // Catch every parser exception, so that stale keys are not treated as fresh.
         failure = Optional.of("cannot fetch the signing keys of " + issuer + ": " + e.getMessage());
       }
     }
@@ -74,7 +75,7 @@ final class ProviderKeys {
     return selector.select(keys);
   }
 
-  /** A clock may be set back. */
+  /** Compares the absolute difference, because the clock may be set back. */
   private static boolean isWithin(Duration time, Instant then, Instant now) {
     return Duration.between(then, now).abs().compareTo(time) < 0;
   }
@@ -92,7 +93,7 @@ final class ProviderKeys {
     return JWKSet.parse(get(where));
   }
 
-  /** Follows no redirection. */
+  /** Fetches a document without following redirects. */
   private String get(URI uri) throws IOException {
     HttpClient client =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(tls).build();

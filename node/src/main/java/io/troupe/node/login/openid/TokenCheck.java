@@ -24,20 +24,20 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Whether a token counts: RFC 8725, and OpenID Connect Core 1.0, 3.1.3.7.
+ * Validates a token according to RFC 8725 and OpenID Connect Core 1.0, 3.1.3.7.
  *
  * @param clients other applications whose tokens are accepted
- * @param claim that has the user's name
+ * @param claim the claim that contains the user name
  */
 record TokenCheck(
     String issuer, String audience, List<String> clients, String claim, ProviderKeys keys)
     implements Authentication.Check {
-  /** Between the provider's clock and this one. */
+  /** The tolerated difference between the provider's clock and this node's. */
   private static final Duration SKEW = Duration.ofMinutes(1);
 
   private static final int LEAST_RSA_BITS = 2048;
 
-  /** A provider signs others, too, such as those that tell of a logout. */
+  /** The accepted token types. A provider also signs others, such as logout tokens. */
   private static final Pattern TYPES = Pattern.compile("(?i)(application/)?(at\\+)?jwt");
 
   @Override
@@ -51,7 +51,7 @@ record TokenCheck(
       signed = SignedJWT.parse(token.text());
       claims = signed.getJWTClaimsSet();
     } catch (ParseException | RuntimeException e) {
-      // The parser fails on JSON's null with the latter, and its messages may quote the token.
+      // The parser throws a RuntimeException for JSON null. Its messages may quote the token.
       return refused("is not a signed JWT");
     }
     return check(signed, claims, now);
@@ -84,7 +84,7 @@ record TokenCheck(
         default -> false;
       };
     } catch (JOSEException e) {
-      return false; // as for a key of another curve
+      return false; // for example, a key on another curve
     }
   }
 

@@ -1,6 +1,6 @@
 /**
- * Tokens of an OpenID provider. Nothing that a token says counts before its signature does, and
- * keys come from the configured issuer alone, never from where a token points.
+ * Logins with tokens of an OpenID provider. No claim is trusted before the signature is verified.
+ * Signing keys come only from the configured issuer, never from a location named in the token.
  */
 @NullMarked
 package io.troupe.node.login.openid;

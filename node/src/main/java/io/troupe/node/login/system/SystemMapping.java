@@ -13,12 +13,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** {@code system}: as getent(1) and id(1) tell on the node's machine. */
+/** {@code system}: looks users up with getent(1) and id(1) on the node's machine. */
 public final class SystemMapping implements UserMapping {
   private static final long LIMIT_SECONDS = 4;
   private static final int MOST_BYTES = 1 << 20;
 
-  /** By which getent ends for what it does not find. */
+  /** The exit status of getent for an unknown key. */
   private static final int NOT_FOUND = 2;
 
   @Override
@@ -34,7 +34,7 @@ public final class SystemMapping implements UserMapping {
   private static Optional<UserIds> account(String user) throws IOException {
     // name:password:uid:gid:…
     String[] entry = run("getent", "--", "passwd", user).orElse("").split(":", -1);
-    // A number finds who has that uid, and some name services ignore case.
+    // Require an exact match: getent treats a number as a uid, and some name services ignore case.
     if (entry.length < 4 || !entry[0].equals(user)) {
       return Optional.empty();
     }

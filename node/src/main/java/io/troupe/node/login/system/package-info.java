@@ -1,7 +1,4 @@
-/**
- * The accounts of the machine that the node runs on, by whatever its name service is: files, SSSD,
- * NIS.
- */
+/** User accounts from the name service of the node's machine, such as files, SSSD or NIS. */
 @NullMarked
 package io.troupe.node.login.system;
 

@@ -17,19 +17,19 @@ import org.apache.pekko.stream.stage.GraphStageLogic;
 import org.apache.pekko.stream.stage.TimerGraphStageLogic;
 
 /**
- * A stream over pages. It reads a page when the one before is handed on and more is asked for, so
- * that it never holds more than one page, and no cursor is open while it waits.
+ * A stream source that reads pages on demand. It buffers at most one page and holds no cursor while
+ * waiting.
  *
- * <p>Nothing is missed: a signal is raised when its data can be read, so that one which comes
- * before a read is answered by it, and one which comes after is handled after it.
+ * <p>No element is missed, because a signal is raised only once its data is readable: a read covers
+ * all earlier signals, and a later signal is handled after the read.
  */
 public final class Follow<T> extends GraphStage<SourceShape<T>> {
   private static final String REFRESH = "refresh";
 
   /**
-   * What wakes a stream that waits.
+   * The subscription that wakes a waiting stream.
    *
-   * @param refresh it looks by itself after this time, should a signal be lost
+   * @param refresh the polling interval, in case a signal is lost
    */
   public record Watch(Signals signals, Topic topic, Duration refresh) {}
 
@@ -46,10 +46,10 @@ public final class Follow<T> extends GraphStage<SourceShape<T>> {
   }
 
   /**
-   * A stream of its own on a dispatcher whose threads may block.
+   * Creates a source that runs asynchronously on a dispatcher for blocking work.
    *
-   * @param pages opened when a stream starts, on that dispatcher
-   * @param watch absent: the stream ends where it would have to wait
+   * @param pages called on that dispatcher when the stream starts
+   * @param watch if empty, the stream completes instead of waiting
    */
   public static <T> Source<T, NotUsed> source(
       Supplier<Pages<T>> pages, long start, Optional<Watch> watch, String dispatcher) {
@@ -107,7 +107,7 @@ public final class Follow<T> extends GraphStage<SourceShape<T>> {
       woken();
     }
 
-    /** Called by whoever commits: many signals become one wake-up. */
+    /** Coalesces signals into one wake-up. Called on the committing thread. */
     private void signal() {
       if (signalled.compareAndSet(false, true)) {
         wake.invoke(NotUsed.getInstance());
@@ -142,7 +142,8 @@ public final class Follow<T> extends GraphStage<SourceShape<T>> {
       if (page.isEmpty() && isLast()) {
         completeStage();
       } else if (element == null && then == Page.Then.READ_ON) {
-        // Nothing for this stream in a long stretch: let a cancellation in before going on.
+        // The page had no matches. Yield before reading on, so that a cancellation can be
+        // processed.
         again.invoke(NotUsed.getInstance());
       }
     }

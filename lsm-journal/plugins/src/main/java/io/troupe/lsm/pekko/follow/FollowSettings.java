@@ -10,11 +10,11 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * How streams read.
+ * The settings of query streams.
  *
- * @param pageSize elements read at a time, and held in memory by a stream at most
- * @param refresh after this time a live stream looks by itself
- * @param dispatcher on which they read; its threads may block
+ * @param pageSize maximum number of elements that a stream reads and buffers at a time
+ * @param refresh the polling interval of live streams
+ * @param dispatcher the dispatcher for blocking reads
  */
 public record FollowSettings(int pageSize, Duration refresh, String dispatcher) {
   public FollowSettings {
@@ -23,32 +23,30 @@ public record FollowSettings(int pageSize, Duration refresh, String dispatcher) 
     }
   }
 
-  /**
-   * @param query configuration of a read journal
-   */
+  /** Reads the settings from a read journal's configuration. */
   public static FollowSettings of(Config query, String dispatcher) {
     return new FollowSettings(
         query.getInt("page-size"), query.getDuration("refresh-interval"), dispatcher);
   }
 
-  /** A stream that ends when it has read what there was at its start. */
+  /** Creates a finite stream of the elements that exist when it starts. */
   public <T> Source<T, NotUsed> current(Supplier<Pages<T>> pages, long start) {
     return Follow.source(pages, start, Optional.empty(), dispatcher);
   }
 
-  /** A stream that goes on when the topic is raised. */
+  /** Creates a live stream that resumes whenever the topic is signalled. */
   public <T> Source<T, NotUsed> live(
       Supplier<Pages<T>> pages, long start, Signals signals, Topic topic) {
     return Follow.source(
         pages, start, Optional.of(new Follow.Watch(signals, topic, refresh)), dispatcher);
   }
 
-  /** Reads a bounded number of names behind one, or from the first on. */
+  /** Reads a page of names after a given name, or from the start. */
   public interface Names {
     List<String> after(Optional<String> name, int limit);
   }
 
-  /** Names in order, a page at a time. */
+  /** Streams names in order, one page at a time. */
   public Source<String, NotUsed> names(Names names, Optional<String> after, long limit) {
     return Source.unfold(after, last -> next(names, last))
         .mapConcat(page -> page)

@@ -3,18 +3,18 @@ package io.troupe.lsm.pekko.follow;
 import java.util.List;
 
 /**
- * What one read found.
+ * The result of one paged read.
  *
- * @param position up to where everything was looked at; the next read goes on behind it
+ * @param position the last position scanned; the next read starts after it
  */
 public record Page<T>(List<T> elements, long position, Then then) {
-  /** How it goes on. */
+  /** The stream's next action. */
   public enum Then {
-    /** There may be more right now. */
+    /** More elements may be available now. */
     READ_ON,
-    /** There was no more at the time of reading. */
+    /** No more elements were available at the time of the read. */
     WAIT,
-    /** There will be no more. */
+    /** No more elements will follow. */
     END
   }
 }

@@ -1,7 +1,7 @@
 package io.troupe.lsm.pekko.follow;
 
-/** Reads what is behind a position. May block; used by one thread at a time. */
+/** A paged reader of query results. May block. Not thread-safe. */
 public interface Pages<T> {
-  /** A bounded number of elements, in order. */
+  /** Reads, in order, a bounded number of elements after a position. */
   Page<T> read(long position);
 }

@@ -3,11 +3,11 @@ package io.troupe.lsm.pekko.follow;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.Sequence;
 
-/** Offsets as positions. */
+/** Converts Pekko query offsets to page positions. */
 public final class Positions {
   private Positions() {}
 
-  /** Behind which position a stream starts that was given an offset. */
+  /** Returns the position after which a stream with this offset starts. */
   public static long of(Offset offset) {
     if (offset.equals(Offset.noOffset())) {
       return 0;

@@ -6,7 +6,7 @@ import scala.collection.immutable.Range;
 import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Ranges of slices as Scala has them. */
+/** Converts slice ranges to Scala ranges. */
 public final class ScalaRanges {
   private ScalaRanges() {}
 

@@ -4,7 +4,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Who waits for what. Thread-safe. Raising what nobody waits for costs one look at an empty map.
+ * Notifies live queries of new data, by topic. Without subscribers, a signal costs one map lookup.
+ * Thread-safe.
  */
 public final class Signals {
   private final ConcurrentHashMap<Topic, Set<Runnable>> waiting = new ConcurrentHashMap<>();
@@ -29,7 +30,7 @@ public final class Signals {
         });
   }
 
-  /** Whether nobody waits for anything. */
+  /** Whether there are no subscribers. */
   public boolean isIdle() {
     return waiting.isEmpty();
   }

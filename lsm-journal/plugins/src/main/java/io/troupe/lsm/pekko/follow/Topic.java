@@ -1,13 +1,13 @@
 package io.troupe.lsm.pekko.follow;
 
-/** What a reader waits for. */
+/** The kind of write that a live query subscribes to. */
 public sealed interface Topic {
-  /** Anything new of that persistence id. */
+  /** Writes of one persistence id. */
   record OfId(String persistenceId) implements Topic {}
 
-  /** Anything new with that tag. */
+  /** Writes with one tag. */
   record OfTag(String tag) implements Topic {}
 
-  /** Anything new. */
+  /** All writes. */
   record Anything() implements Topic {}
 }

@@ -4,7 +4,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
-/** Stages for others: they fail with what went wrong, not with the wrapper of a stage before. */
+/**
+ * Strips the {@code CompletionException} wrapper from a stage's failure, so that callers see the
+ * cause.
+ */
 public final class Unwrapped {
   private Unwrapped() {}
 

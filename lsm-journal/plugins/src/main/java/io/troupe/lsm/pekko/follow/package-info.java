@@ -1,8 +1,7 @@
 /**
- * Streams that read pages of an index and, when they have read all, wait until somebody says that
- * there is more. Knows nothing of events: {@link io.troupe.lsm.pekko.follow.Pages} reads, {@link
- * io.troupe.lsm.pekko.follow.Signals} wakes, {@link io.troupe.lsm.pekko.follow.Follow} is the
- * stream between them.
+ * Generic streams that read an index in pages and then wait for notifications of new data. {@link
+ * io.troupe.lsm.pekko.follow.Pages} reads, {@link io.troupe.lsm.pekko.follow.Signals} notifies, and
+ * {@link io.troupe.lsm.pekko.follow.Follow} is the stream source that connects them.
  */
 @NullMarked
 package io.troupe.lsm.pekko.follow;

@@ -12,7 +12,7 @@ import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
-/** Stored events as applications see them: through the event adapters of the journal. */
+/** Converts stored events to query envelopes, applying the journal's event adapters. */
 final class Envelopes {
   private final EventAdapters adapters;
 
@@ -20,7 +20,7 @@ final class Envelopes {
     this.adapters = adapters;
   }
 
-  /** One envelope for each event that the adapters make of it. */
+  /** Returns one envelope for each event that the adapters produce. */
   List<EventEnvelope> of(StoredEvent stored, Offset offset) {
     List<EventEnvelope> envelopes = new ArrayList<>(1);
     for (Object event : adapted(stored)) {
@@ -36,7 +36,7 @@ final class Envelopes {
     return envelopes;
   }
 
-  @SuppressWarnings("unchecked") // the caller says what events these are
+  @SuppressWarnings("unchecked") // the caller chooses the event type
   <E> List<org.apache.pekko.persistence.query.typed.EventEnvelope<E>> typed(StoredEvent stored) {
     List<org.apache.pekko.persistence.query.typed.EventEnvelope<E>> envelopes = new ArrayList<>(1);
     for (Object event : adapted(stored)) {

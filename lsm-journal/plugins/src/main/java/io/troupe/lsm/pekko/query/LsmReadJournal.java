@@ -36,12 +36,12 @@ import org.apache.pekko.persistence.query.typed.javadsl.LoadEventQuery;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Queries of the journal.
+ * The journal's queries.
  *
- * <p>Streams by tag and by slices are in the order in which events were committed, over all
- * persistence ids; their offsets are {@code Sequence}s, and they start behind the one given. They
- * need {@code lsm-journal.query-index}. Live streams are woken by the journal of the same
- * ActorSystem. No stream reads ahead of its consumer by more than a page.
+ * <p>Streams by tag and by slices emit events in commit order across all persistence ids, starting
+ * after the given {@code Sequence} offset. They need {@code lsm-journal.query-index}. Live streams
+ * are woken by the journal of the same ActorSystem. No stream reads more than a page ahead of its
+ * consumer.
  */
 public final class LsmReadJournal
     implements EventsByPersistenceIdQuery,
@@ -77,10 +77,10 @@ public final class LsmReadJournal
   }
 
   /**
-   * Ends when the event {@code to} was written. Offsets are sequence numbers.
+   * Streams an id's events, and completes after event {@code to}. Offsets are sequence numbers.
    *
-   * @param from first sequence number, included
-   * @param to last sequence number, included
+   * @param from first sequence number, inclusive
+   * @param to last sequence number, inclusive
    */
   @Override
   public Source<EventEnvelope, NotUsed> eventsByPersistenceId(String id, long from, long to) {
@@ -93,7 +93,10 @@ public final class LsmReadJournal
         .mapConcat(e -> envelopes.of(e, Offset.sequence(e.sequenceNr())));
   }
 
-  /** As {@link #eventsByPersistenceId}, of what there is when it starts. */
+  /**
+   * Like {@link #eventsByPersistenceId}, but limited to the events that exist when the stream
+   * starts.
+   */
   @Override
   public Source<EventEnvelope, NotUsed> currentEventsByPersistenceId(
       String id, long from, long to) {
@@ -102,26 +105,31 @@ public final class LsmReadJournal
         .mapConcat(e -> envelopes.of(e, Offset.sequence(e.sequenceNr())));
   }
 
-  /** The highest one ever written, whether its event was deleted or not. */
+  /** Returns the highest sequence number ever written, even if its event was deleted. */
   @Override
   public CompletionStage<Optional<Long>> currentLastSequenceNumberByPersistenceId(String id) {
     return read(() -> log.highest(id));
   }
 
-  /** In the order of their first events; also those whose events were all deleted. */
+  /**
+   * Streams the ids in the order of their first events, including ids whose events were all
+   * deleted.
+   */
   @Override
   public Source<String, NotUsed> persistenceIds() {
     return streams.live(
         () -> log.ids(streams.pageSize(), true), 0, log.signals(), new Topic.Anything());
   }
 
-  /** In the order of their bytes; also those whose events were all deleted. */
+  /** Streams the ids in byte order, including ids whose events were all deleted. */
   @Override
   public Source<String, NotUsed> currentPersistenceIds() {
     return currentPersistenceIds(Optional.empty(), Long.MAX_VALUE);
   }
 
-  /** In the order of their bytes; also those whose events were all deleted. */
+  /**
+   * Like {@link #currentPersistenceIds()}, but for at most {@code limit} ids after {@code afterId}.
+   */
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
     return streams.names(log::idsAfter, afterId, limit);
@@ -146,7 +154,9 @@ public final class LsmReadJournal
   }
 
   /**
-   * @param entityType what is before the first {@code |} of the persistence ids
+   * Streams the events of a range of slices.
+   *
+   * @param entityType the part of the persistence ids before the first {@code |}
    */
   @Override
   public <E>

@@ -4,13 +4,11 @@ import com.typesafe.config.Config;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.query.ReadJournalProvider;
 
-/** The read journal, as Pekko looks it up by {@link LsmReadJournal#IDENTIFIER}. */
+/** Provides the read journal for the plugin id {@link LsmReadJournal#IDENTIFIER}. */
 public final class LsmReadJournalProvider implements ReadJournalProvider {
   private final LsmReadJournal journal;
 
-  /**
-   * @param config of the plugin
-   */
+  /** Called by Pekko with the plugin's configuration. */
   public LsmReadJournalProvider(ExtendedActorSystem system, Config config) {
     this.journal = new LsmReadJournal(system, config);
   }

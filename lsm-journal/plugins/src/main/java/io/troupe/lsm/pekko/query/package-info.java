@@ -1,7 +1,7 @@
 /**
- * Queries of the journal: {@link io.troupe.lsm.pekko.query.LsmReadJournal}, and the same for Scala.
- * Offsets are the ordinals that commits got in their order, so that a stream which was stopped goes
- * on behind the last offset without a gap and without a duplicate.
+ * Journal queries: {@link io.troupe.lsm.pekko.query.LsmReadJournal} and its Scala counterpart.
+ * Offsets are ordinals assigned in commit order, so a stream resumes after its last offset without
+ * gaps or duplicates.
  */
 @NullMarked
 package io.troupe.lsm.pekko.query;

@@ -30,7 +30,7 @@ final class FollowTest {
 
   private final Signals signals = new Signals();
 
-  /** Numbers up to here are there; raised by tests. */
+  /** The highest readable number, which tests advance. */
   private final AtomicLong written = new AtomicLong();
 
   @BeforeAll

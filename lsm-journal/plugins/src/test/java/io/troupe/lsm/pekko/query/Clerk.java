@@ -8,7 +8,7 @@ import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 
-/** Persists the texts that it is told, tagged with what they say before a colon. */
+/** An event-sourced test entity that persists texts, tagged with the part before the colon. */
 final class Clerk extends EventSourcedBehavior<Clerk.Write, String, Integer> {
   record Write(String text, ActorRef<Integer> replyTo) {}
 

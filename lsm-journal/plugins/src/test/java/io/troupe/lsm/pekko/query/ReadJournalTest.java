@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Queries of the journal under real entities. Pages are small, and nothing looks by itself. */
+/** Tests the journal's queries with real entities, small pages and no polling. */
 final class ReadJournalTest {
   private static final long MAX = Long.MAX_VALUE;
 
@@ -63,7 +63,7 @@ final class ReadJournalTest {
         .getReadJournalFor(LsmReadJournal.class, LsmReadJournal.IDENTIFIER);
   }
 
-  /** Awaits the answer. */
+  /** Persists texts and awaits the replies. */
   private void write(String id, String... texts) {
     TestProbe<Integer> probe = TestProbe.create(Integer.class, Adapter.toTyped(node().system()));
     ActorRef<Clerk.Write> clerk =
