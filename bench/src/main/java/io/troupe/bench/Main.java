@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
  */
 @Command(
     name = "bench",
-    description = "Benchmarks of Troupe, each beside a peer or limit in the same run.",
+    description = "Benchmarks of Troupe, each compared with a baseline in the same run.",
     mixinStandardHelpOptions = true,
     subcommands = {
       CommitBench.class,

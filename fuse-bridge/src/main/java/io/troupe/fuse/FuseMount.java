@@ -148,7 +148,7 @@ public final class FuseMount implements AutoCloseable {
     operations.notifyBy(channels.getFirst());
     if (!operations.resend()) {
       throw new MountException(
-          "cannot take the mount on " + was.directory() + " over: it has ended; mount it anew");
+          "cannot take the mount on " + was.directory() + " over: it has ended; mount it again");
     }
     RequestPool pool = new RequestPool(Math.max(settings.requests(), channels.size() + 1));
     FuseMount mount =
@@ -376,7 +376,9 @@ public final class FuseMount implements AutoCloseable {
     try {
       quiet = pool.awaitAll(settings.unmountTimeout());
       if (!quiet) {
-        LOG.error("requests are still under way after {}; memory stays", settings.unmountTimeout());
+        LOG.error(
+            "requests are still in flight after {}; their buffers are not freed",
+            settings.unmountTimeout());
       }
       quiet &= operations.isSilentWithin(settings.unmountTimeout());
       abandonOpenFiles();
@@ -404,15 +406,15 @@ public final class FuseMount implements AutoCloseable {
               .get(settings.unmountTimeout().toNanos(), TimeUnit.NANOSECONDS);
       for (Result<Done> result : results) {
         if (result instanceof Result.Failed<Done>(Errno errno, String detail)) {
-          LOG.error("not all could be made durable at unmount: {} {}", errno, detail);
+          LOG.error("some changes could not be synced at unmount: {} {}", errno, detail);
         }
       }
     } catch (TimeoutException e) {
       LOG.error(
-          "not all could be made durable at unmount: no answer within {} s; are all nodes there?",
+          "some changes could not be synced at unmount: no answer within {} s; are all nodes running?",
           settings.unmountTimeout().toSeconds());
     } catch (ExecutionException | CompletionException e) {
-      LOG.error("not all could be made durable at unmount", e);
+      LOG.error("some changes could not be synced at unmount", e);
     }
   }
 
@@ -450,7 +452,7 @@ public final class FuseMount implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while " + directory + " was unmounted", e);
+      throw new IOException("interrupted while " + directory + " was being unmounted", e);
     }
   }
 

@@ -233,7 +233,7 @@ public final class LeaseNodeActor {
   private void acquire(Acquire m) {
     List<ActorRef<LeaseReply>> all = asking.computeIfAbsent(m.cell(), c -> new ArrayList<>(1));
     if (all.size() >= LeaseSettings.MAX_ASKING) {
-      refuse(m.cell(), "too many ask for it at a time", m.replyTo());
+      refuse(m.cell(), "too many acquire requests are pending", m.replyTo());
       return;
     }
     all.add(m.replyTo());
@@ -242,7 +242,7 @@ public final class LeaseNodeActor {
 
   private void hold(Hold m) {
     if (stopping) {
-      refuse(m.cell(), "this node stops", m.watcher());
+      refuse(m.cell(), "this node is stopping", m.watcher());
       return;
     }
     unwatch(m.cell());
@@ -368,8 +368,8 @@ public final class LeaseNodeActor {
           context
               .getLog()
               .warn(
-                  "event=clock-set-back ms={} hint=\"leases begin anew: this node votes for none"
-                      + " for {} ms; start it when the clock is right\"",
+                  "event=clock-set-back ms={} hint=\"lease state was reset: this node will not vote"
+                      + " for {} ms; set the clock before starting a node\"",
                   micros / 1000,
                   settings.timing().mute() / 1000);
     }

@@ -85,6 +85,6 @@ final class PartitionGroups {
         : Optional.of(
             known.isPresent()
                 ? new GroupRoute(known.get())
-                : GroupRoute.closed("this node does not keep partition " + partition));
+                : GroupRoute.closed("this node is not a member of partition " + partition));
   }
 }

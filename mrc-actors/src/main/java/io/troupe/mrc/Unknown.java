@@ -19,7 +19,7 @@ final class Unknown {
     return Behaviors.receiveMessage(
         command -> {
           if (command instanceof VolumeCommand.Asked asked) {
-            asked.refuse(Errno.EAGAIN, "the DIR has not told of the volume of " + partition);
+            asked.refuse(Errno.EAGAIN, "this MRC does not know the volume of " + partition);
           }
           return Behaviors.stopped();
         });
@@ -29,7 +29,7 @@ final class Unknown {
     return Behaviors.receiveMessage(
         command -> {
           if (command instanceof FileCommand.Asked asked) {
-            asked.refuse(Errno.EAGAIN, "the DIR has not told of the volume of " + file);
+            asked.refuse(Errno.EAGAIN, "this MRC does not know the volume of " + file);
           }
           return Behaviors.stopped();
         });

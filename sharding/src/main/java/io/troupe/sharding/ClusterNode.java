@@ -177,7 +177,7 @@ public final class ClusterNode {
     boolean named = !host.isBlank() && (host.indexOf(':') < 0 || host.endsWith("]"));
     if (!named || !port.matches("[0-9]{1,5}") || Integer.parseInt(port) > MAX_PORT) {
       throw new IllegalArgumentException(
-          "not an address (HOST or HOST:PORT, with brackets around one of IPv6): " + hostPort);
+          "not an address (HOST or HOST:PORT, with an IPv6 address in brackets): " + hostPort);
     }
     return new Address("pekko", SYSTEM, host, Integer.parseInt(port));
   }

@@ -51,7 +51,7 @@ public final class NewestView {
     } else if (news.since().equals(ViewVersion.NONE)
         && nanoClock.getAsLong() - confirmedAt >= SILENCE.toNanos()) {
       LOG.warn(
-          "known={} told={} event=directory-is-another detail=\"restored or begun anew\"",
+          "known={} told={} event=directory-is-another detail=\"the DIR was restored or recreated\"",
           view.version(),
           news.version());
       confirmedAt = nanoClock.getAsLong();

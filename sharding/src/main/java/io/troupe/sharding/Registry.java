@@ -21,7 +21,9 @@ public final class Registry implements Extension {
   private volatile List<NodeId> supposedKeepers = List.of();
   private volatile @Nullable NodeId self;
   private volatile Supplier<CompletionStage<DirectoryNews>> asker =
-      () -> CompletableFuture.failedFuture(new IllegalStateException("no node of a cluster yet"));
+      () ->
+          CompletableFuture.failedFuture(
+              new IllegalStateException("this process has not joined a cluster yet"));
 
   private Registry() {}
 
@@ -37,7 +39,7 @@ public final class Registry implements Extension {
   public NodeId self() {
     NodeId node = self;
     if (node == null) {
-      throw new IllegalStateException("this process is no node of a cluster");
+      throw new IllegalStateException("this process is not a cluster node");
     }
     return node;
   }

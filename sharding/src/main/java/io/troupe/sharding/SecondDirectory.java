@@ -68,9 +68,9 @@ final class SecondDirectory {
     Config config = system.settings().config();
     if (joined && !config.getBoolean("troupe.directory.create") && DirectoryStore.isEmpty(system)) {
       throw new IllegalStateException(
-          "this node has an empty directory and would give the cluster that it joined a second"
+          "this node has no DIR state and would give the cluster that it joined a second"
               + " catalog; start the node that holds the DIR instead, or, if there has never"
-              + " been one, this node once with -Dtroupe.directory.create=true");
+              + " been one, start this node once with -Dtroupe.directory.create=true");
     }
   }
 }

@@ -58,7 +58,7 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
     return switch (change) {
       case VolumeCommand.CreateFile c -> create(c);
       case VolumeCommand.MakeNode c when isDevice(c.mode()) && !as(c.caller()).isRoot() ->
-          Steps.failed(Errno.EPERM, "root alone makes devices");
+          Steps.failed(Errno.EPERM, "only root can create device nodes");
       case VolumeCommand.MakeNode c ->
           make(
               c.parent(),
@@ -235,7 +235,7 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
                   found -> {
                     if (!(found instanceof Result.Ok<Protection>(Protection it))) {
                       return Steps.failed(
-                          Errno.EAGAIN, "what " + name + " leads to is not known now");
+                          Errno.EAGAIN, "the inode of " + name + " is temporarily unavailable");
                     }
                     if (isSticky && !who.owns(it.attributes())) {
                       return Steps.failed(Errno.EPERM, "");
@@ -252,7 +252,7 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
 
   private CompletionStage<Result<Passed>> rename(Identity who, VolumeCommand.Rename c) {
     if (c.mode().leavesWhiteout() && !who.isRoot()) {
-      return Steps.failed(Errno.EPERM, "root alone leaves whiteouts");
+      return Steps.failed(Errno.EPERM, "only root can create whiteouts");
     }
     boolean moves = c.parent() != c.newParent();
     return Steps.then(
@@ -298,7 +298,7 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
     return value.isEmpty()
         ? Steps.failed(
             Errno.EINVAL,
-            "no access control list of users and groups that this client's key maps, each to one")
+            "the ACL is malformed, or names an id that this client's key does not map uniquely")
         : Steps.ok(
             new Passed(
                 new VolumeCommand.SetXattr(

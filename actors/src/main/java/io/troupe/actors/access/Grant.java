@@ -97,7 +97,8 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
   public static Grant parse(String words) {
     Matcher m = WORDS.matcher(words);
     if (!m.matches()) {
-      throw new IllegalArgumentException("rights that this version does not know");
+      throw new IllegalArgumentException(
+          "the key has restrictions that this release does not support");
     }
     return new Grant(
         m.group(1).equals("rw"),

@@ -36,7 +36,7 @@ public record IdMap(List<Range> ranges) {
           || count < 1
           || Math.max(client, cluster) + count - 1 > HIGHEST) {
         throw new IllegalArgumentException(
-            "a range of users or groups ascends, and ends at " + HIGHEST + " or before");
+            "an id range must be ascending and end at " + HIGHEST + " or below");
       }
     }
 
@@ -48,8 +48,7 @@ public record IdMap(List<Range> ranges) {
   public IdMap {
     ranges = List.copyOf(ranges);
     if (ranges.isEmpty() || ranges.size() > MOST_RANGES) {
-      throw new IllegalArgumentException(
-          "a map of users or groups has 1 to " + MOST_RANGES + " ranges");
+      throw new IllegalArgumentException("an id mapping must have 1 to " + MOST_RANGES + " ranges");
     }
   }
 
@@ -63,7 +62,9 @@ public record IdMap(List<Range> ranges) {
     Matcher m = RANGE.matcher(text);
     if (!m.matches()) {
       throw new IllegalArgumentException(
-          "'" + text + "' maps nobody: write numbers, as 1000, 1000=2001 or 1000-1999=5000");
+          "'"
+              + text
+              + "' is not an id mapping: use numbers, such as 1000, 1000=2001 or 1000-1999=5000");
     }
     long first = Long.parseLong(m.group(1));
     long last = m.group(2) == null ? first : Long.parseLong(m.group(2));

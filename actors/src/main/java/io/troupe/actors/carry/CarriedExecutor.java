@@ -42,7 +42,8 @@ public final class CarriedExecutor extends ExecutorServiceConfigurator {
           case "fork-join-executor" -> new ForkJoinExecutorConfigurator(settings, prerequisites);
           case "thread-pool-executor" ->
               new ThreadPoolExecutorConfigurator(settings, prerequisites);
-          default -> throw new IllegalArgumentException("carried.pool is no pool: " + kind);
+          default ->
+              throw new IllegalArgumentException("unknown executor type in carried.pool: " + kind);
         };
     actorsOnly = config.getBoolean("carried.actors-only");
   }

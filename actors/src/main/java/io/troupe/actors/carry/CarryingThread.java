@@ -87,7 +87,8 @@ public final class CarryingThread extends Thread {
   /** Runs an action and the tasks that it submits. Must be called on this thread. */
   public void carry(Runnable errand) {
     if (Thread.currentThread() != this || carrying) {
-      throw new IllegalStateException("for the thread itself, one errand at a time");
+      throw new IllegalStateException(
+          "inline mode must be entered on its own thread, and cannot nest");
     }
     carrying = true;
     try {

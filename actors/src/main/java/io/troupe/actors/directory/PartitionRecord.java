@@ -20,7 +20,7 @@ public record PartitionRecord(int view, List<NodeId> members, List<NodeId> wante
     wanted = List.copyOf(wanted);
     if (members.isEmpty() || wanted.isEmpty() || view < 0 || (view == 0 && members.size() > 1)) {
       throw new IllegalArgumentException(
-          "no partition has view " + view + " of " + members + ", wanted " + wanted);
+          "invalid membership: view " + view + " of " + members + ", target " + wanted);
     }
   }
 

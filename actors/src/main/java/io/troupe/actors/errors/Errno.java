@@ -33,7 +33,7 @@ public enum Errno {
   ESTALE(116, "the file is gone"),
   EDQUOT(122, "quota exceeded"),
   E2BIG(7, "argument too long"),
-  EDEADLK(35, "locks would wait for each other"),
+  EDEADLK(35, "deadlock avoided"),
   ENOLCK(37, "no locks available"),
 
   /**
@@ -46,7 +46,7 @@ public enum Errno {
    * Redirects a read to another OSD that has the data. Used only on object streams, for clients
    * that accept redirects.
    */
-  EREMOTE(66, "kept elsewhere, too");
+  EREMOTE(66, "redirected to another replica");
 
   private final int code;
   private final String words;

@@ -13,7 +13,7 @@ import java.util.List;
 public record Lock(LockOwner owner, long handle, boolean exclusive, long start, long end, int pid) {
   public Lock {
     if (start < 0 || end < start) {
-      throw new IllegalArgumentException("no range: " + start + ".." + end);
+      throw new IllegalArgumentException("invalid lock range: " + start + ".." + end);
     }
   }
 

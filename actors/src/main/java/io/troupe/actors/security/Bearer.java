@@ -37,7 +37,7 @@ public record Bearer(String name, Set<Role> roles, String id, Optional<Grant> gr
           "a name has up to 64 letters, digits, dots, dashes and underscores, and begins with a letter or digit");
     }
     if (grant.isPresent() && !roles.isEmpty()) {
-      throw new IllegalArgumentException("a node has no grant");
+      throw new IllegalArgumentException("a node's key cannot have restrictions");
     }
     roles = Set.copyOf(roles);
   }

@@ -11,7 +11,7 @@ import javax.net.ssl.SSLException;
 public final class Causes {
   /** TLS does not give the rejected side a reason. */
   public static final String NOT_TAKEN =
-      "the key of this process is refused: it was withdrawn, has expired or is of another cluster; the log of the other side says which";
+      "the key of this process is refused: it was revoked, has expired or belongs to another cluster; see the peer's log";
 
   private Causes() {}
 
@@ -21,7 +21,7 @@ public final class Causes {
   public static Optional<String> of(SSLException failure) {
     String said = String.valueOf(failure.getMessage());
     if (failure.getCause() instanceof BadPaddingException || said.contains("bad_record_mac")) {
-      return Optional.of("what was sent has been changed on its way");
+      return Optional.of("the data was modified in transit");
     }
     if (!said.contains("Received fatal alert")) {
       return Optional.of(

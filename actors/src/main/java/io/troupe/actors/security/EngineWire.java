@@ -66,11 +66,11 @@ final class EngineWire implements Wire {
       SSLEngineResult result = engine.wrap(plain.length == 0 ? nothing() : plain, sealed);
       if (result.getStatus() != Status.OK) {
         flush();
-        throw new EOFException("the connection is over");
+        throw new EOFException("the connection is closed");
       }
       ready |= result.getHandshakeStatus() == HandshakeStatus.FINISHED;
       if (result.bytesProduced() == 0 && hasRemaining(plain)) {
-        throw new SSLException("TLS takes nothing: " + result);
+        throw new SSLException("the TLS engine accepts no data: " + result);
       }
       flushWholeBatches();
     } while (hasRemaining(plain) || engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP);
@@ -115,7 +115,7 @@ final class EngineWire implements Wire {
   public void receive(ByteBuffer came, Out plain) throws IOException {
     while (came.hasRemaining()) {
       if (Pieces.move(came, gathered) == 0) {
-        throw engine.refuse("a record that is too long");
+        throw engine.refuse("a TLS record is too long");
       }
       gathered.flip();
       boolean more = true;
@@ -165,8 +165,8 @@ final class EngineWire implements Wire {
       case BUFFER_UNDERFLOW -> {
         return false;
       }
-      case BUFFER_OVERFLOW -> throw engine.refuse("a record that is too long");
-      case CLOSED -> throw new EOFException("the other side has closed");
+      case BUFFER_OVERFLOW -> throw engine.refuse("a TLS record is too long");
+      case CLOSED -> throw new EOFException("the peer has closed the connection");
       case OK -> {}
     }
     if (result.getHandshakeStatus() != HandshakeStatus.NOT_HANDSHAKING) {

@@ -141,7 +141,7 @@ final class GuardedEngine extends SSLEngine {
           throw refuse(Security.NO_KEY);
         }
         if (opened.bytesProduced() > 0 && signpost.isPresent() && guest().isPresent()) {
-          throw refuse(guest().orElseThrow() + " has sent what only nodes say to each other");
+          throw refuse(guest().orElseThrow() + " has sent a message that only nodes may send");
         }
         yield opened;
       }

@@ -36,7 +36,7 @@ public record Key(
       generator.initialize(new ECGenParameterSpec("secp256r1"));
       return generator.generateKeyPair();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JDK makes no keys of P-256", e);
+      throw new IllegalStateException("this JDK cannot generate P-256 keys", e);
     }
   }
 

@@ -79,7 +79,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     if (!last.getIssuerX500Principal().equals(last.getSubjectX500Principal())
         && last.getBasicConstraints() < 0) {
       throw new IOException(
-          "the key %s lacks the certificate of its authority: append it, or set %s"
+          "the key %s lacks the certificate of its CA: append it, or set %s"
               .formatted(path, AUTHORITIES));
     }
     return key;
@@ -101,7 +101,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     try {
       return Pem.certificates(new String(bytes(file), StandardCharsets.ISO_8859_1));
     } catch (GeneralSecurityException e) {
-      throw new IOException("cannot use the authorities " + file + ": " + e.getMessage(), e);
+      throw new IOException("cannot use the CA file " + file + ": " + e.getMessage(), e);
     }
   }
 
@@ -131,7 +131,8 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
       store.load(new ByteArrayInputStream(bytes), word);
     } catch (IOException e) {
       if (e.getCause() instanceof GeneralSecurityException) {
-        throw new UnrecoverableKeyException("it has another password than " + PASSWORD + " names");
+        throw new UnrecoverableKeyException(
+            "wrong password; check the file that " + PASSWORD + " names");
       }
       throw new GeneralSecurityException("it is neither PEM nor PKCS#12", e);
     }
@@ -162,7 +163,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     byte[] signed = signature.sign();
     signature.initVerify(key.certificate().getPublicKey());
     if (!signature.verify(signed)) {
-      throw new GeneralSecurityException("its first certificate is of another private key");
+      throw new GeneralSecurityException("its first certificate does not match the private key");
     }
   }
 

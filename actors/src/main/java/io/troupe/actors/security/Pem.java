@@ -37,7 +37,7 @@ public final class Pem {
     try {
       return certificate.getEncoded();
     } catch (CertificateException e) {
-      throw new IllegalStateException("a certificate that was read cannot be written", e);
+      throw new IllegalStateException("cannot encode a certificate", e);
     }
   }
 
@@ -80,7 +80,7 @@ public final class Pem {
     if (secrets.isEmpty()) {
       throw new GeneralSecurityException(
           text.contains(SECRET)
-              ? "its private key is encrypted or of an old form: openssl pkey converts it"
+              ? "its private key is encrypted or in a legacy format: convert it with openssl pkey"
               : "there is no private key in it");
     }
     KeyFactory factory = KeyFactory.getInstance(chain.getFirst().getPublicKey().getAlgorithm());

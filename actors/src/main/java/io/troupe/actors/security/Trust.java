@@ -108,7 +108,7 @@ public final class Trust extends X509ExtendedTrustManager {
   }
 
   private static String withdrawn(Bearer bearer) {
-    return "the key of " + bearer + " was withdrawn";
+    return "the key of " + bearer + " was revoked";
   }
 
   private interface PathCheck {
@@ -136,13 +136,13 @@ public final class Trust extends X509ExtendedTrustManager {
               .noneMatch(
                   a -> Arrays.stream(chain).anyMatch(c -> c.getIssuerX500Principal().equals(a)));
       throw refuse(
-          whose + (isForeign ? " is of another cluster" : " does not count: " + e.getMessage()));
+          whose + (isForeign ? " belongs to another cluster" : " is invalid: " + e.getMessage()));
     }
     if (shown.filter(isWithdrawn).isPresent()) {
       throw refuse(withdrawn(shown.get()));
     }
     if (Bearer.isUnreadable(chain[0].getSubjectX500Principal().getName())) {
-      throw refuse(whose + " has rights that this version does not know");
+      throw refuse(whose + " has restrictions that this release does not support");
     }
     login = shown.flatMap(Bearer::grant).filter(Grant::isLogin).map(grant -> chain[0]);
     bearer = shown;
@@ -187,7 +187,7 @@ public final class Trust extends X509ExtendedTrustManager {
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
     Optional<Bearer> guest = Bearer.of(chain[0]).filter(b -> b.grant().isPresent());
     if (guest.isPresent()) {
-      throw refuse("who answers has the key of " + guest.get() + ", and is no node");
+      throw refuse("the server presents the key of " + guest.get() + ", not that of a node");
     }
     check(chain, rules -> rules.checkServerTrusted(chain, type));
   }

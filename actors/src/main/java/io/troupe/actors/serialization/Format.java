@@ -29,7 +29,7 @@ enum Format {
       }
     }
     throw new SerializationException(
-        "serialized in format %d, of which this version knows up to %d"
+        "serialized in format %d, but this release supports only formats up to %d"
             .formatted(number, NEWEST.number));
   }
 }

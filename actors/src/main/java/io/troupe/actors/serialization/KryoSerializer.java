@@ -85,7 +85,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
       return (KryoSerializer)
           SerializationExtension.get(system.classicSystem()).serializerFor(KryoSerializable.class);
     } catch (NotSerializableException e) {
-      throw new IllegalStateException("our messages have no serializer", e);
+      throw new IllegalStateException("no serializer is bound to Troupe's messages", e);
     }
   }
 
@@ -208,7 +208,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   @Override
   public Object fromBinaryJava(byte[] bytes, @Nullable Class<?> manifest) {
     if (bytes.length == 0) {
-      throw new SerializationException("no bytes");
+      throw new SerializationException("empty message");
     }
     return switch (Format.of(bytes[0])) {
       case WITH_LENGTHS -> {
@@ -245,13 +245,13 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     try {
       return fromBinary(request, asker, Optional.of(others));
     } catch (StackOverflowError e) {
-      throw new SerializationException("values within values without end");
+      throw new SerializationException("values are nested too deeply");
     }
   }
 
   private Object fromBinary(byte[] request, ActorRef<?> asker, Optional<Others> others) {
     if (request.length == 0 || Format.of(request[0]) != Format.WITH_LENGTHS) {
-      throw new SerializationException("no request");
+      throw new SerializationException("empty request or unsupported format");
     }
     Worker w = workers.obtain();
     try {
@@ -268,15 +268,15 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
       Input in = new Input(bytes, 1, bytes.length - 1);
       Object o = kryo.readClassAndObject(in);
       if (o == null) {
-        throw new SerializationException("bytes hold null");
+        throw new SerializationException("the message is null");
       }
       if (in.position() != in.limit()) {
         throw new SerializationException(
-            (in.limit() - in.position()) + " bytes left behind " + o.getClass().getName());
+            (in.limit() - in.position()) + " trailing bytes after " + o.getClass().getName());
       }
       return o;
     } catch (KryoException | IndexOutOfBoundsException e) {
-      throw new SerializationException("damaged bytes: " + e.getMessage(), e);
+      throw new SerializationException("corrupt message: " + e.getMessage(), e);
     }
   }
 

@@ -106,7 +106,7 @@ final class RecordCodec extends Serializer<Object> {
     try {
       return UnsafeApi.objectFieldOffset(type.getDeclaredField(field));
     } catch (NoSuchFieldException e) {
-      throw new SerializationException("cannot reach the components of " + type.getName(), e);
+      throw new SerializationException("cannot access the components of " + type.getName(), e);
     }
   }
 
@@ -121,7 +121,7 @@ final class RecordCodec extends Serializer<Object> {
           .asSpreader(Object[].class, parameters.length)
           .asType(MethodType.methodType(Object.class, Object[].class));
     } catch (ReflectiveOperationException e) {
-      throw new SerializationException("cannot reach the constructor of " + type.getName(), e);
+      throw new SerializationException("cannot access the constructor of " + type.getName(), e);
     }
   }
 
@@ -160,12 +160,12 @@ final class RecordCodec extends Serializer<Object> {
       if (!components[i].isAnnotationPresent(Added.class)) {
         if (count < i) {
           throw new SerializationException(
-              type.getName() + "." + components[i].getName() + " stands behind an added one");
+              type.getName() + "." + components[i].getName() + " follows an @Added component");
         }
         count++;
       } else if (nothing(kinds[i]) == null) {
         throw new SerializationException(
-            "%s.%s is added, and %s has no value for nothing: use an Optional"
+            "%s.%s is @Added, but %s has no empty value: use an Optional"
                 .formatted(type.getName(), components[i].getName(), componentTypes[i].getName()));
       }
     }
@@ -228,7 +228,7 @@ final class RecordCodec extends Serializer<Object> {
     } else if (c.isRecord() || (c.isEnum() && !c.isInterface())) {
       return Kind.FINAL;
     } else if (c.isPrimitive() || c.isArray()) {
-      throw new SerializationException("no way to serialize a component of type " + c.getName());
+      throw new SerializationException("cannot serialize a component of type " + c.getName());
     }
     return Kind.ANY;
   }
@@ -332,7 +332,7 @@ final class RecordCodec extends Serializer<Object> {
     try {
       return (Object) constructor.invokeExact(args);
     } catch (Throwable e) {
-      throw new SerializationException("bytes are no valid " + type.getName(), e);
+      throw new SerializationException("the bytes are not a valid " + type.getName(), e);
     }
   }
 

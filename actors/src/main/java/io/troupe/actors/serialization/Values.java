@@ -238,7 +238,7 @@ final class Values {
     if (asker(kryo) instanceof ActorRef<?> asker) {
       return asker;
     }
-    throw new SerializationException("nobody asks");
+    throw new SerializationException("no reply address was supplied");
   }
 
   void writeUuid(Output out, UUID uuid) {

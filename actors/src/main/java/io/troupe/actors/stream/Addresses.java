@@ -54,7 +54,7 @@ final class Addresses {
       s.connect(other);
       return freePort(s.getLocalAddress());
     } catch (IOException e) {
-      throw new UncheckedIOException("no way to " + text(other), e);
+      throw new UncheckedIOException("no route to " + text(other), e);
     }
   }
 

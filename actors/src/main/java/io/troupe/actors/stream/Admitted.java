@@ -96,7 +96,7 @@ final class Admitted implements Responder {
   boolean dropIfLate() {
     boolean late = isLate();
     if (late) {
-      drop("the OSD did not come to it in time");
+      drop("the OSD did not start the request before its deadline");
     }
     return late;
   }

@@ -95,7 +95,7 @@ final class Assembly implements FragmentHandler {
     int at = offset;
     if (begins) {
       if (p != null) {
-        p.slot.damaged("another message began within it");
+        p.slot.damaged("interrupted by another message");
       }
       Optional<Partial> begun = begin(buffer, offset, length, session);
       if (begun.isEmpty()) {
@@ -173,7 +173,7 @@ final class Assembly implements FragmentHandler {
     if (isRight) {
       p.slot.complete();
     } else {
-      p.slot.damaged("its checksum differs");
+      p.slot.damaged("checksum mismatch");
     }
   }
 
@@ -202,7 +202,7 @@ final class Assembly implements FragmentHandler {
       Map.Entry<Integer, Partial> e = i.next();
       if (!isAlive.test(e.getKey())) {
         i.remove();
-        e.getValue().slot.damaged("its sender is gone");
+        e.getValue().slot.damaged("the sender has disconnected");
       }
     }
   }

@@ -244,7 +244,7 @@ final class Connection implements OsdLink {
       }
     }
     if (through != null && through.isOver()) {
-      lose("its TLS has ended");
+      lose("the TLS session has ended");
     } else if (through != null) {
       var unused = through.flush();
     }

@@ -149,11 +149,11 @@ final class Conversation implements Assembly.Target {
         timeOut("no answer within " + settings.connectTimeout().toMillis() + " ms");
       }
     } else if (now - heardNanos > settings.silence().toNanos()) {
-      timeOut("nothing was heard for " + settings.silence().toMillis() + " ms");
+      timeOut("nothing was received for " + settings.silence().toMillis() + " ms");
     } else if (window.isLost(now)) {
-      timeOut("it takes nothing in any more");
+      timeOut("the OSD has stopped accepting requests");
     } else if (window.retire(now, settings.keepIdle().toNanos())) {
-      lose("nobody used it");
+      lose("idle timeout");
     } else if (now - pingedNanos > settings.pingInterval().toNanos()) {
       pingedNanos = now;
       if (window.trySend(Frame.ping(who.connection(), now)) == FrameSink.Sent.GONE) {
@@ -244,7 +244,7 @@ final class Conversation implements Assembly.Target {
     }
     Reply reply = new Reply(frame, p, p.destination(frame.payloadLength()));
     if (frame.payloadLength() != reply.memory().byteSize()) {
-      reply.unusable("its length is another than was asked for");
+      reply.unusable("its length differs from the requested length");
       return Optional.empty();
     }
     return Optional.of(reply);
@@ -299,7 +299,7 @@ final class Conversation implements Assembly.Target {
 
     @Override
     public void unusable(String why) {
-      failed(Errno.EIO, "cannot be taken: " + why);
+      failed(Errno.EIO, "is unusable: " + why);
     }
 
     private void failed(Errno errno, String how) {

@@ -151,7 +151,7 @@ final class DriverDirectories {
         Files.setPosixFilePermissions(d, PosixFilePermissions.fromString("rwx------"));
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot keep others out of " + directory, e);
+      throw new UncheckedIOException("cannot restrict access to " + directory, e);
     }
   }
 

@@ -481,10 +481,10 @@ record Frame(
               + in.getByte(at)
               + ", not "
               + VERSION
-              + ": the other end is of another version of Troupe");
+              + ": the peer runs an incompatible release of Troupe");
     }
     if (in.getInt(at + CHECKED, LE) != headerChecksum(in, at)) {
-      throw new IllegalArgumentException("a header whose checksum differs");
+      throw new IllegalArgumentException("a header with a wrong checksum");
     }
     int kind = in.getByte(at + 1);
     if (kind < 0 || kind >= KINDS.length) {

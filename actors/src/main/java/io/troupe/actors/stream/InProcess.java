@@ -105,7 +105,8 @@ final class InProcess implements OsdLink, FrameSink {
           .ifPresent(
               busy ->
                   window.answer(
-                      busy, Result.failed(Errno.EBUSY, "the OSD has no memory for it now")));
+                      busy,
+                      Result.failed(Errno.EBUSY, "the OSD has no free buffer for the request")));
       return Sent.DONE;
     }
     StreamBuffer payload = room.get();
@@ -159,7 +160,7 @@ final class InProcess implements OsdLink, FrameSink {
                   // The caller has closed the memory, or confined it to one thread.
                   result =
                       Result.failed(
-                          Errno.EIO, "the memory for it cannot be used: " + e.getMessage());
+                          Errno.EIO, "the destination buffer is unusable: " + e.getMessage());
                 }
                 window.answer(p, result);
               });
@@ -189,7 +190,7 @@ final class InProcess implements OsdLink, FrameSink {
         p.fail(Errno.ETIMEDOUT, "the OSD at " + osd.udp() + " did not answer in time");
       }
       if (window.isLost(now)) {
-        end = "the OSD at " + osd.udp() + " takes nothing in any more";
+        end = "the OSD at " + osd.udp() + " has stopped accepting requests";
       }
     }
     return 0;

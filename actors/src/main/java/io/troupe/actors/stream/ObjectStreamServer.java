@@ -287,7 +287,7 @@ public final class ObjectStreamServer implements AutoCloseable {
 
   /** Reconnects to the driver, which closes a client after ten seconds of silence. */
   private void reopen() {
-    LOG.warn("event=streams-ended cause=the process stood still; they are opened anew");
+    LOG.warn("event=streams-ended cause=the process was paused; reopening the streams");
     reception.close();
     tunnels.retain(session -> false);
     streams.close();

@@ -26,7 +26,7 @@ final class Pending {
     Frame.checkRange(request.object(), request.offsetInObject(), request.lengthBytes());
     if (memory.byteSize() != request.lengthBytes()) {
       throw new IllegalArgumentException(
-          "a request of " + request.lengthBytes() + " bytes with memory of another size");
+          "a request of " + request.lengthBytes() + " bytes has a buffer of a different size");
     }
   }
 

@@ -422,7 +422,7 @@ final class Reception {
       handler.onRequest(request.request(), request.payload(), request);
     } catch (RuntimeException e) {
       LOG.error("event=request-not-taken file={}", request.request().file(), e);
-      request.failed(Errno.EIO, "the OSD could not take the request");
+      request.failed(Errno.EIO, "the OSD could not dispatch the request");
     }
   }
 
@@ -487,7 +487,7 @@ final class Reception {
     @Override
     public void damaged(String why) {
       malformed = kind + " of file " + request.request().file() + ": " + why;
-      request.failed(Errno.EBUSY, "the request was damaged on its way: " + why);
+      request.failed(Errno.EBUSY, "the request was corrupted in transit: " + why);
     }
   }
 

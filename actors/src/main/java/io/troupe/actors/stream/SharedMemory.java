@@ -38,7 +38,7 @@ final class SharedMemory {
       if (total < bytes) {
         LOG.warn(
             "event=little-shared-memory directory={} mib={} cause=other processes need up to 96 MiB"
-                + " each for content; enlarge it (for a container by --shm-size), or set"
+                + " each for data streams; enlarge it (for a container by --shm-size), or set"
                 + " troupe.stream.directory",
             directory,
             total / MIB);

@@ -201,7 +201,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
       wire.receive(view(buffer, offset, length), opened);
     } catch (IOException e) {
       over = true;
-      assembly.refused(session, "what TLS does not take: " + e.getMessage());
+      assembly.refused(session, "invalid TLS data: " + e.getMessage());
     }
   }
 

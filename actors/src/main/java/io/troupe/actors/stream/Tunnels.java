@@ -117,7 +117,7 @@ final class Tunnels implements FragmentHandler {
       young.add(k);
     } catch (IllegalArgumentException | IllegalStateException e) {
       passedOver.add(session);
-      security.refused("no stream: " + Causes.printable(String.valueOf(e.getMessage())));
+      security.refused("cannot open a stream: " + Causes.printable(String.valueOf(e.getMessage())));
     }
   }
 
@@ -202,7 +202,7 @@ final class Tunnels implements FragmentHandler {
         }
         // A second HELLO with the same id would get the unencrypted stream beneath the tunnel.
         if (k == null || chosen.putIfAbsent(k.way, k.tunnel) != null) {
-          throw new IllegalStateException("a hello that has no tunnel of its own");
+          throw new IllegalStateException("the HELLO has no TLS tunnel of its own");
         }
         return k.way;
       }

@@ -16,7 +16,8 @@ public record OperationId(UUID client, int place, long number) {
 
   public OperationId {
     if (place < 0 || place >= PLACES || number < 1) {
-      throw new IllegalArgumentException("no change has place " + place + ", number " + number);
+      throw new IllegalArgumentException(
+          "invalid operation id: slot " + place + ", number " + number);
     }
   }
 }

@@ -12,6 +12,6 @@ import io.troupe.actors.fs.Name;
 public record Sighting(long directory, Name name, long inode) {
   /** Returns the error for a failed precondition. */
   public static <T> Result<T> outdated() {
-    return Result.failed(Errno.EAGAIN, "a name has changed since that was allowed");
+    return Result.failed(Errno.EAGAIN, "a directory entry has changed since the permission check");
   }
 }

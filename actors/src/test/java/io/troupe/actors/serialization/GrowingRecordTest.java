@@ -171,7 +171,7 @@ class GrowingRecordTest {
     record Needed(int a, @Added Part b) {}
 
     assertThatThrownBy(() -> new RecordCodec(Between.class, values, Format.NEWEST))
-        .hasMessageContaining("b stands behind an added one");
+        .hasMessageContaining("b follows an @Added component");
     assertThatThrownBy(() -> new RecordCodec(Needed.class, values, Format.NEWEST))
         .hasMessageContaining("use an Optional");
   }

@@ -163,7 +163,7 @@ final class KryoSerializerTest {
       }
     }
     byte[] longer = Arrays.copyOf(good, good.length + 1);
-    assertThatThrownBy(() -> serializer.fromBinary(longer)).hasMessageContaining("left behind");
+    assertThatThrownBy(() -> serializer.fromBinary(longer)).hasMessageContaining("trailing bytes");
     byte[] newer = good.clone();
     newer[0] = 9;
     assertThatThrownBy(() -> serializer.fromBinary(newer)).hasMessageContaining("format 9");
@@ -186,7 +186,7 @@ final class KryoSerializerTest {
     assertThat(serializer.fromBinary(request, here)).isEqualTo(new VolumeCommand.Sync(here));
     assertThatThrownBy(() -> serializer.fromBinary(request))
         .isInstanceOf(SerializationException.class)
-        .hasMessageContaining("nobody asks");
+        .hasMessageContaining("no reply address");
     // Other actor references keep their address.
     assertThat(
             serializer.fromBinary(serializer.toBinary(new VolumeCommand.Sync(here), asker), asker))

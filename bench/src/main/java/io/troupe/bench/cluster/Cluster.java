@@ -239,7 +239,8 @@ public final class Cluster implements AutoCloseable {
     String status = status();
     while (status.contains("! content")) {
       if (System.nanoTime() > end) {
-        throw new WrongResult("copies are missing for " + HEALS_SECONDS + " s: " + status);
+        throw new WrongResult(
+            "replicas are still missing after " + HEALS_SECONDS + " s: " + status);
       }
       TimeUnit.SECONDS.sleep(3);
       status = status();
@@ -269,14 +270,14 @@ public final class Cluster implements AutoCloseable {
     String last = found;
     for (int again = 0; last.contains(MENDED) || last.contains(NOT_COMPARED); again++) {
       if (again == CHECKS_AGAIN) {
-        throw new WrongResult("copies are not found equal: " + last);
+        throw new WrongResult("replicas still differ or are unverified: " + last);
       }
       boolean hasSeenAll = !last.contains(NOT_COMPARED);
       awaitCopies();
       last = run("check", volume).strip();
       System.out.println("copies, once more: " + last);
       if (hasSeenAll && last.contains(MENDED)) {
-        throw new WrongResult("copies that were mended are not equal: " + last);
+        throw new WrongResult("replicas differ after their repair: " + last);
       }
     }
     return found;
@@ -287,7 +288,8 @@ public final class Cluster implements AutoCloseable {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(HEALS_SECONDS);
     while (run("osd", "list").lines().noneMatch(l -> isOffline(l, osd))) {
       if (System.nanoTime() > end) {
-        throw new WrongResult(osd.name() + " counts as online for " + HEALS_SECONDS + " s");
+        throw new WrongResult(
+            osd.name() + " is still shown as online after " + HEALS_SECONDS + " s");
       }
       TimeUnit.SECONDS.sleep(1);
     }

@@ -46,7 +46,7 @@ public final class Network {
       return n;
     } catch (IOException | IllegalStateException e) {
       throw new IllegalStateException(
-          "cannot make network namespaces (needs root, iproute2 and a kernel with bridge and veth): "
+          "cannot create network namespaces (needs root, iproute2 and a kernel with bridge and veth): "
               + e.getMessage(),
           e);
     }

@@ -55,7 +55,7 @@ final class Starter implements AutoCloseable {
     String command = quoted(words) + " < /dev/null >> " + quoted(List.of(log.toString())) + " 2>&1";
     long pid = Long.parseLong(say("( " + command + " & echo $! )"));
     return ProcessHandle.of(pid)
-        .orElseThrow(() -> new IllegalStateException("it ended at once, see " + log));
+        .orElseThrow(() -> new IllegalStateException("the process exited immediately, see " + log));
   }
 
   private synchronized String say(String command) throws IOException {

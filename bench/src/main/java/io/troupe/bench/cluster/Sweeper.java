@@ -57,7 +57,7 @@ final class Sweeper implements AutoCloseable {
     process.getOutputStream().close();
     try {
       if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
-        System.err.println("not everything is swept after " + LIMIT_SECONDS + " s");
+        System.err.println("the cleanup has not finished after " + LIMIT_SECONDS + " s");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -19,8 +19,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "copies",
     description =
-        "Content on three OSDs, each a process on this host: writes beside one copy, the rebuild"
-            + " of a lost OSD beside the disk, and the memory of an OSD. Needs root, iproute2 and"
+        "Measures three data replicas on local OSD processes: writes against one replica, recovery"
+            + " of a lost OSD against the disk's speed, and OSD memory use. Needs root, iproute2 and"
             + " /dev/fuse.",
     mixinStandardHelpOptions = true)
 public final class CopiesBench implements Callable<Integer> {
@@ -37,16 +37,16 @@ public final class CopiesBench implements Callable<Integer> {
   @Option(
       names = "--work",
       split = ",",
-      description = "some of ${COMPLETION-CANDIDATES} (default: all)")
+      description = "workloads to run: ${COMPLETION-CANDIDATES} (default: all)")
   private List<Work> works = List.of(Work.values());
 
-  @Option(names = "--mib", description = "of content for the rebuild (default: ${DEFAULT-VALUE})")
+  @Option(names = "--mib", description = "MiB of data for REBUILD (default: ${DEFAULT-VALUE})")
   private int mib = 4096;
 
-  @Option(names = "--files", description = "for the memory (default: ${DEFAULT-VALUE})")
+  @Option(names = "--files", description = "number of files for MEMORY (default: ${DEFAULT-VALUE})")
   private int files = 80_000;
 
-  @Option(names = "--closed", description = "nodes and mounts have keys, and speak TLS")
+  @Option(names = "--closed", description = "secure the cluster with keys and TLS")
   private boolean closed;
 
   @Override

@@ -64,7 +64,7 @@ record Memory(Cluster cluster, Path mount) {
   private static long number(Pattern pattern, String text) {
     Matcher found = pattern.matcher(text);
     if (!found.find()) {
-      throw new IllegalStateException("no figure of an OSD's memory in: " + text.strip());
+      throw new IllegalStateException("cannot find the OSD's memory use in: " + text.strip());
     }
     return Long.parseLong(found.group(1));
   }

@@ -186,7 +186,7 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
           return now;
         }
       }
-      throw new WrongResult("copies are missing for " + LIMIT.toMinutes() + " minutes");
+      throw new WrongResult("replicas are still missing after " + LIMIT.toMinutes() + " minutes");
     }
   }
 }

@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "commit",
     description =
-        "The LSM engine's commit with sync beside an append of the same bytes and fdatasync.",
+        "Compares the LSM engine's synced commits with appends of the same bytes plus fdatasync.",
     mixinStandardHelpOptions = true)
 public final class CommitBench implements Callable<Integer> {
   private static final int THREADS = 8;

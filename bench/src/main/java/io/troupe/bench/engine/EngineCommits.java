@@ -126,11 +126,12 @@ final class EngineCommits implements AutoCloseable {
     long found = 0;
     try (Cursor cursor = store.cursor(index, KeyRange.all())) {
       while (cursor.next()) {
-        WrongResult.unless(Records.isOf(cursor.key(), cursor.value()), "a value is of another key");
+        WrongResult.unless(
+            Records.isOf(cursor.key(), cursor.value()), "a value does not match its key");
         found++;
       }
     }
-    WrongResult.unless(found == next.get(), found + " records of " + next.get() + " are there");
+    WrongResult.unless(found == next.get(), found + " records of " + next.get() + " were found");
   }
 
   @Override

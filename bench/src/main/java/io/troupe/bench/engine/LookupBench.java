@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "lookup",
-    description = "The LSM engine's reads, all blocks cached, beside a map in memory.",
+    description = "Compares the LSM engine's fully cached reads with an in-memory map.",
     mixinStandardHelpOptions = true)
 public final class LookupBench implements Callable<Integer> {
   @Mixin private RunOptions options = new RunOptions();

@@ -43,11 +43,11 @@ final class LookupWork {
     long start = System.nanoTime();
     lookup.scan(
         (key, value) -> {
-          WrongResult.unless(Records.isOf(key, value), "a value is of another key");
+          WrongResult.unless(Records.isOf(key, value), "a value does not match its key");
           count[0]++;
         });
     double seconds = (System.nanoTime() - start) / 1e9;
-    WrongResult.unless(count[0] == records, count[0] + " records of " + records + " are there");
+    WrongResult.unless(count[0] == records, count[0] + " records of " + records + " were found");
     return List.of(new Figure("", Unit.RECORDS, records / seconds));
   }
 }

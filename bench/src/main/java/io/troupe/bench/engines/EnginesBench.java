@@ -25,8 +25,7 @@ import picocli.CommandLine.Spec;
 /** {@code bench engines}: compares the LSM engine with other engines and with its targets. */
 @Command(
     name = "engines",
-    description =
-        "The LSM engine beside RocksDB, LMDB, MVStore, BabuDB and a bare log, work by work.",
+    description = "Compares the LSM engine with RocksDB, LMDB, MVStore, BabuDB and a plain log.",
     mixinStandardHelpOptions = true)
 public final class EnginesBench implements Callable<Integer> {
   @Mixin private RunOptions options = new RunOptions();
@@ -38,7 +37,7 @@ public final class EnginesBench implements Callable<Integer> {
       split = ",",
       paramLabel = "ENGINE",
       description =
-          "troupe, rocksdb, rocksdb-mapped, lmdb, mvstore, babudb, log (default: all that there are)")
+          "troupe, rocksdb, rocksdb-mapped, lmdb, mvstore, babudb, log (default: all available)")
   private List<String> engines = List.of();
 
   @Option(
@@ -52,19 +51,19 @@ public final class EnginesBench implements Callable<Integer> {
   @Option(
       names = "--records",
       paramLabel = "N",
-      description = "of the data set; 5700000 are 1.5 GiB (default: ${DEFAULT-VALUE})")
+      description = "records in the data set; 5700000 are 1.5 GiB (default: ${DEFAULT-VALUE})")
   private long records = 400_000;
 
   @Option(
       names = "--babudb",
       paramLabel = "JAR",
-      description = "where BabuDB's classes are; it does not take part without")
+      description = "BabuDB's jar; without it, BabuDB is skipped")
   private @Nullable Path babudb;
 
   @Option(
       names = "--limit",
       paramLabel = "S",
-      description = "seconds after which a work of one engine is given up (${DEFAULT-VALUE})")
+      description = "timeout in seconds per workload and engine (default: ${DEFAULT-VALUE})")
   private long limitSeconds = 600;
 
   @Option(
@@ -72,16 +71,19 @@ public final class EnginesBench implements Callable<Integer> {
       split = ",",
       paramLabel = "MILLIONS",
       description =
-          "instead of all works: a get, a scan and an append at these sizes of the data set")
+          "instead of the workloads, measure gets, scans and appends at these data set sizes")
   private List<Double> growth = List.of();
 
-  @Option(names = "--svg", paramLabel = "FILE", description = "draw the growth there")
+  @Option(
+      names = "--svg",
+      paramLabel = "FILE",
+      description = "write a chart of --growth to this file")
   private @Nullable Path svg;
 
   @Option(
       names = "--jvm-option",
       paramLabel = "OPTION",
-      description = "for the JVM of each work, such as a profiler's")
+      description = "an option for each workload's JVM, for example for a profiler")
   private List<String> jvmOptions = List.of();
 
   @Override
@@ -215,7 +217,7 @@ public final class EnginesBench implements Callable<Integer> {
   }
 
   private <T> T known(String name, Function<String, Optional<T>> find) {
-    return find.apply(name).orElseThrow(() -> wrong("there is no " + name));
+    return find.apply(name).orElseThrow(() -> wrong("unknown engine or workload: " + name));
   }
 
   private CommandLine.ParameterException wrong(String message) {

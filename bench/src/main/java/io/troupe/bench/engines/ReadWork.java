@@ -79,7 +79,7 @@ final class ReadWork implements Work {
     long done = 0;
     for (; done % CLOCK_SHARE != 0 || System.nanoTime() < deadline; done++) {
       byte[] value = engine.get(data.absentKey(random.nextLong(data.records)));
-      WrongResult.unless(value == null, "a record is there that nobody wrote");
+      WrongResult.unless(value == null, "found a record that was never written");
     }
     return done;
   }

@@ -73,7 +73,7 @@ final class BlocksWork extends Application {
     try {
       file.close();
     } catch (IOException e) {
-      LOG.debug("closing a file of a mount that has gone", e); // only synced data is verified
+      LOG.debug("closing a file of a dead mount", e); // only synced data is verified
     }
   }
 

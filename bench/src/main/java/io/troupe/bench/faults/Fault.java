@@ -18,53 +18,53 @@ import java.util.regex.Pattern;
 /** The faults that can be injected into a cluster. */
 enum Fault {
   /** Kills a metadata node, and restarts it after a while. */
-  KILL("kill -9 of a node with metadata") {
+  KILL("kill -9 of a metadata node") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       killed(dice.any(cluster.metadata()), dice);
     }
   },
   /** Kills and restarts the volume's master. */
-  MASTER("kill -9 of the one that serves the volume") {
+  MASTER("kill -9 of the volume's master") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       killed(cluster.master(), dice);
     }
   },
   /** Kills and restarts the DIR's master. */
-  DIR("kill -9 of the one that serves the directory") {
+  DIR("kill -9 of the DIR's master") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       killed(cluster.directory(), dice);
     }
   },
   /** Freezes a metadata node for a while, and resumes it. */
-  STOP("a node with metadata stands still") {
+  STOP("a metadata node is frozen") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       stopped(masterOrAny(cluster, dice), cluster, dice);
     }
   },
-  CUT("one is cut off from the network") {
+  CUT("a metadata node is disconnected") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       disturbed(masterOrAny(cluster, dice), cluster, dice, Network.Host::cut);
     }
   },
-  MUTE("one hears the others and is not heard") {
+  MUTE("a metadata node's outgoing packets are dropped") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       disturbed(masterOrAny(cluster, dice), cluster, dice, Network.Host::mute);
     }
   },
-  DEAF("one is heard and hears nothing") {
+  DEAF("a metadata node's incoming packets are dropped") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       disturbed(masterOrAny(cluster, dice), cluster, dice, Network.Host::deafen);
     }
   },
   /** A rolling restart of the metadata nodes and OSDs. Mounts keep running. */
-  ROLL("all but the gateways are stopped in order and started anew, one after the other") {
+  ROLL("rolling restart of all nodes except the gateways") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       List<Node> order = new ArrayList<>(cluster.metadata());
@@ -99,19 +99,19 @@ enum Fault {
       cluster.supervisedMount().awaitTakeover();
     }
   },
-  FREEZE("an OSD stands still") {
+  FREEZE("an OSD is frozen") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       stopped(dice.any(cluster.osds()), cluster, dice);
     }
   },
-  PULL("an OSD is cut off from the network") {
+  PULL("an OSD is disconnected") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       disturbed(dice.any(cluster.osds()), cluster, dice, Network.Host::cut);
     }
   },
-  FLIP("bytes on the disk of an OSD have changed") {
+  FLIP("bytes on an OSD's disk are corrupted") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       cluster.awaitCopies();
@@ -119,7 +119,7 @@ enum Fault {
     }
   },
   /** Destroys an OSD's disk. Recovery must finish before another OSD is lost. */
-  LOSE("an OSD is killed and loses its disk; it begins anew with an empty one") {
+  LOSE("an OSD is killed, and restarts with an empty disk") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       cluster.awaitCopies();
@@ -132,7 +132,7 @@ enum Fault {
     }
   },
   /** Deletes an OSD's blocks, but keeps its index. */
-  EMPTY("an OSD is killed, and comes back without any of its blocks") {
+  EMPTY("an OSD is killed, and restarts without its data blocks") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       cluster.awaitCopies();
@@ -143,7 +143,7 @@ enum Fault {
       victim.awaitRunning();
     }
   },
-  OLD("an OSD is killed, and comes back with its disk as it was some seconds before") {
+  OLD("an OSD is killed, and restarts with its disk rolled back by some seconds") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       cluster.awaitCopies();
@@ -160,7 +160,7 @@ enum Fault {
       victim.awaitRunning();
     }
   },
-  DRAIN("an OSD is drained, and then takes content again") {
+  DRAIN("an OSD is drained, and then undrained") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       cluster.awaitCopies();
@@ -181,13 +181,13 @@ enum Fault {
     }
   },
   /** Checks that a busy cluster does not evict a node that is merely short of CPU time. */
-  LOAD("a minute of work and nothing else, after which all are members as before") {
+  LOAD("a minute of load without a fault, in which no node may be evicted") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       long[] logged = positions(cluster);
       pass(60);
       if (hasLogged(cluster, logged, TAKEN_OUT)) {
-        throw new IllegalStateException("a node that lived was taken out of the cluster");
+        throw new IllegalStateException("a live node was evicted from the cluster");
       }
     }
   };
@@ -279,7 +279,7 @@ enum Fault {
         Pattern.compile("member=\\S*@" + victim.host().address() + ":\\d+ event=taken-out");
     pass(2);
     if (hasLogged(cluster, logged, takenOut) && !victim.awaitEnd(LEARNS_SECONDS)) {
-      throw new IllegalStateException(victim.name() + " was taken out and does not end");
+      throw new IllegalStateException(victim.name() + " was evicted but has not exited");
     }
     if (!victim.isAlive()) {
       victim.launch();

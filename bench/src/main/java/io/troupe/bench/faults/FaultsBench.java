@@ -29,9 +29,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "faults",
     description =
-        "Lets bad things happen to a cluster of real processes, each with a network of its own,"
-            + " while applications work in two mounts. Exit code 1 when a call failed, or something"
-            + " was lost or done twice. Needs root, iproute2, git, sqlite3 and /dev/fuse.",
+        "Injects faults into a cluster of real processes, each in its own network namespace,"
+            + " while workloads run on two mounts. Exit code 1 if a call failed, or a change"
+            + " was lost or applied twice. Needs root, iproute2, git, sqlite3 and /dev/fuse.",
     mixinStandardHelpOptions = true)
 public final class FaultsBench implements Callable<Integer> {
   private static final String VOLUME = "safe";
@@ -47,22 +47,22 @@ public final class FaultsBench implements Callable<Integer> {
 
   @Option(
       names = "--rounds",
-      description = "faults, one after the other (default: ${DEFAULT-VALUE})")
+      description = "number of faults to inject (default: ${DEFAULT-VALUE})")
   private int rounds = 100;
 
   @Option(
       names = "--minutes",
-      description = "begin no round after that time (default: ${DEFAULT-VALUE})")
+      description = "start no round after this many minutes (default: ${DEFAULT-VALUE})")
   private int minutes = 720;
 
-  @Option(names = "--seed", description = "of the choice of faults (default: drawn)")
+  @Option(names = "--seed", description = "seed for choosing faults (default: random)")
   private long seed = System.nanoTime();
 
   @Option(
       names = "--kinds",
       split = ",",
       description =
-          "of faults, named as often as they are likely: ${COMPLETION-CANDIDATES} (default: all but LOAD)")
+          "fault kinds; repeat one to make it more likely: ${COMPLETION-CANDIDATES} (default: all but LOAD)")
   private List<Fault> kinds = List.copyOf(EnumSet.complementOf(EnumSet.of(Fault.LOAD)));
 
   @Option(names = "--between", description = "seconds between faults (default: ${DEFAULT-VALUE})")
@@ -71,37 +71,38 @@ public final class FaultsBench implements Callable<Integer> {
   @Option(
       names = "--away",
       description =
-          "seconds that a process is frozen or cut off at most (default: ${DEFAULT-VALUE})")
+          "maximum seconds that a process is frozen or disconnected (default: ${DEFAULT-VALUE})")
   private int away = 30;
 
   @Option(
       names = "--compare-every",
-      description = "rounds after which what is there is compared (default: ${DEFAULT-VALUE})")
+      description = "rounds between verifications of the data (default: ${DEFAULT-VALUE})")
   private int compareEvery = 5;
 
   @Option(
       names = "--think",
-      description = "milliseconds between the calls of an application (default: ${DEFAULT-VALUE})")
+      description = "milliseconds between the calls of a workload (default: ${DEFAULT-VALUE})")
   private int think = 5;
 
   @Option(
       names = "--open-files",
-      description = "that applications keep open and write to (default: ${DEFAULT-VALUE})")
+      description = "files that the workloads keep open and write to (default: ${DEFAULT-VALUE})")
   private int openFiles = 1000;
 
   @Option(
       names = "--quota",
-      description =
-          "has the volume keep a quota over four partitions, which writers fill again and again")
+      description = "set a quota across four partitions, which writers fill repeatedly")
   private boolean quota;
 
-  @Option(names = "--dir", description = "a directory on the disk to use (default: here)")
+  @Option(
+      names = "--dir",
+      description = "a directory on the disk to use (default: current directory)")
   private Path dir = Path.of("");
 
-  @Option(names = "--keep", description = "keep data and logs of the nodes in any case")
+  @Option(names = "--keep", description = "keep the nodes' data and logs even on success")
   private boolean keep;
 
-  @Option(names = "--closed", description = "nodes and mounts have keys, and speak TLS")
+  @Option(names = "--closed", description = "secure the cluster with keys and TLS")
   private boolean closed;
 
   @Override

@@ -52,7 +52,7 @@ final class NamesWork extends Application {
     try {
       diary.close(); // the next append starts a new file
     } catch (IOException e) {
-      LOG.debug("closing a file of a mount that has gone", e); // all lines are synced
+      LOG.debug("closing a file of a dead mount", e); // all lines are synced
     }
   }
 

@@ -92,7 +92,7 @@ final class OpenFilesWork extends Application {
       try {
         file.channel.close();
       } catch (IOException e) {
-        LOG.debug("closing a file of a mount that has gone", e); // only synced data is verified
+        LOG.debug("closing a file of a dead mount", e); // only synced data is verified
       }
     }
   }

@@ -82,7 +82,7 @@ final class SharedWork extends Application {
     // A failed append may be applied late, and an append may be duplicated after an OSD restart.
     if (kind == 1 ? seen < changed : seen != changed) {
       throw new WrongResult(
-          "pair %d of kind %d: %s shows %d where %s has made %d of %d"
+          "pair %d of kind %d: %s shows %d, but %s changed it to %d from %d"
               .formatted(
                   number, kind, roots.get(1 - writer), seen, roots.get(writer), changed, before));
     }

@@ -57,10 +57,11 @@ final class BareProtocol {
       }
       case LeaseEvent.Unopened e -> node(n).open(e.cell(), 0, Epoch.NONE, now);
       case LeaseEvent.Lost e -> WrongResult.unless(false, "lost " + e.cell());
-      case LeaseEvent.Outdated e -> WrongResult.unless(false, "no view is closed: " + e.cell());
+      case LeaseEvent.Outdated e ->
+          WrongResult.unless(false, "unexpected closed view: " + e.cell());
       case LeaseEvent.Refused e -> WrongResult.unless(false, e.cell() + ": " + e.reason());
-      case LeaseEvent.ClockSetBack e -> WrongResult.unless(false, "time is made up, and goes on");
-      case LeaseEvent.ClocksApart e -> WrongResult.unless(false, "one clock is apart from itself");
+      case LeaseEvent.ClockSetBack e -> WrongResult.unless(false, "virtual time went backwards");
+      case LeaseEvent.ClocksApart e -> WrongResult.unless(false, "clock skew with a single clock");
     }
   }
 

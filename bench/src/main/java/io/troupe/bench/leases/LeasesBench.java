@@ -15,8 +15,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "leases",
     description =
-        "Leases of three nodes in this process: the bare protocol and its actors, beside actors that exchange as many"
-            + " messages and do nothing.",
+        "Compares the lease protocol and its actors, for three nodes in this process, with actors that exchange as many"
+            + " messages without any logic.",
     mixinStandardHelpOptions = true)
 public final class LeasesBench implements Callable<Integer> {
   @Mixin private RunOptions options = new RunOptions();

@@ -75,7 +75,7 @@ final class EngineLimit implements AutoCloseable {
       byte[] value = store.get(index, key(number)).orElseGet(() -> new byte[Long.BYTES]);
       watch.stop();
       WrongResult.unless(
-          ByteBuffer.wrap(value).getLong() == number, "record " + number + " is another");
+          ByteBuffer.wrap(value).getLong() == number, "record " + number + " has a wrong value");
     }
     return List.of(new Figure("", Unit.OPERATIONS, watch.perSecond()));
   }

@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "metadata",
     description =
-        "Operations of one Volume through the Java client of a node in this process, beside commits of as many"
+        "Compares metadata operations, through the Java client of a node in this process, with commits of as many"
             + " records by the bare engine.",
     mixinStandardHelpOptions = true)
 public final class MetadataBench implements Callable<Integer> {

@@ -18,18 +18,27 @@ import picocli.CommandLine.Option;
 @Command(
     name = "growth",
     description =
-        "Fills a directory, such as a mount of Troupe, with empty files, and says at each size what create, stat, list and unlink cost. Leaves the files there.",
+        "Fills a directory, such as a mount of Troupe, with empty files, and reports the latency of create, stat, list and unlink at each size. Does not delete the files.",
     mixinStandardHelpOptions = true)
 public final class GrowthBench implements Callable<Integer> {
   private static final int SAMPLES = 5_000;
 
-  @Option(names = "--ours", paramLabel = "DIR", required = true, description = "what is filled")
+  @Option(
+      names = "--ours",
+      paramLabel = "DIR",
+      required = true,
+      description = "the directory to fill")
   private Path ours = Path.of("");
 
-  @Option(names = "--files", split = ",", description = "sizes (default: 10000,100000,1000000)")
+  @Option(
+      names = "--files",
+      split = ",",
+      description = "file counts at which to measure (default: 10000,100000,1000000)")
   private List<Integer> sizes = List.of(10_000, 100_000, 1_000_000);
 
-  @Option(names = "--per-directory", description = "files (default: ${DEFAULT-VALUE})")
+  @Option(
+      names = "--per-directory",
+      description = "files per directory (default: ${DEFAULT-VALUE})")
   private int perDirectory = 1_000;
 
   private Path top = Path.of("");

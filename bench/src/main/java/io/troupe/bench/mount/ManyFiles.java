@@ -61,7 +61,7 @@ final class ManyFiles {
         f ->
             WrongResult.unless(
                 Files.readAttributes(f, BasicFileAttributes.class).isRegularFile(),
-                f + " is no file"));
+                f + " is not a regular file"));
   }
 
   List<Figure> unlink() throws Exception {

@@ -14,42 +14,45 @@ import picocli.CommandLine.Option;
 @Command(
     name = "mount",
     description =
-        "System calls in a directory, such as a mount of Troupe, beside another, such as one of a local disk."
-            + " As root the caches are dropped before what is called cold.",
+        "Compares system calls in two directories, such as a Troupe mount and a local disk."
+            + " As root, it drops the kernel's caches before cold measurements.",
     mixinStandardHelpOptions = true)
 public final class MountBench implements Callable<Integer> {
   @Mixin private RunOptions options = new RunOptions();
 
-  @Option(names = "--ours", paramLabel = "DIR", required = true, description = "what is measured")
+  @Option(
+      names = "--ours",
+      paramLabel = "DIR",
+      required = true,
+      description = "the directory to measure")
   private Path ours = Path.of("");
 
   @Option(
       names = "--peer",
       paramLabel = "DIR",
       required = true,
-      description = "what it is compared with")
+      description = "the baseline directory")
   private Path peer = Path.of("");
 
   @Option(
       names = "--size",
       paramLabel = "MIB",
-      description = "of the file that is written and read (default: ${DEFAULT-VALUE})")
+      description = "size of the file that is written and read (default: ${DEFAULT-VALUE})")
   private int mebibytes = 1024;
 
   @Option(
       names = "--files",
       paramLabel = "N",
-      description = "files that are made in one directory (default: ${DEFAULT-VALUE})")
+      description = "files to create in one directory (default: ${DEFAULT-VALUE})")
   private int files = 1000;
 
   @Option(
       names = "--tree",
       paramLabel = "N",
-      description =
-          "small files of the tree, as far as the time allows (default: ${DEFAULT-VALUE})")
+      description = "small files to unpack, within the time limit (default: ${DEFAULT-VALUE})")
   private int tree = 5000;
 
-  @Option(names = "--warm", description = "leave the machine's caches alone, even as root")
+  @Option(names = "--warm", description = "do not drop the kernel's caches, even as root")
   private boolean warm;
 
   @Override

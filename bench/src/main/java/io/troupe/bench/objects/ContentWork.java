@@ -55,7 +55,7 @@ final class ContentWork {
           block.get(ValueLayout.JAVA_LONG_UNALIGNED, 0) == firstBlock + i
               && block.get(ValueLayout.JAVA_LONG_UNALIGNED, 8) == version
               && block.get(ValueLayout.JAVA_BYTE, BLOCK - 1) == (byte) version,
-          "block " + (firstBlock + i) + " holds something else");
+          "block " + (firstBlock + i) + " has wrong data");
     }
   }
 

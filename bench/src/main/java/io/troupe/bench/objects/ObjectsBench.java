@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "objects",
-    description = "The OSD's object store beside a plain file in the same directory.",
+    description = "Compares the OSD's object store with a plain file in the same directory.",
     mixinStandardHelpOptions = true)
 public final class ObjectsBench implements Callable<Integer> {
   @Mixin private RunOptions options = new RunOptions();

@@ -13,8 +13,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "replicas",
     description =
-        "Directories made and renamed in a volume whose metadata three MRCs keep, beside one that a single MRC keeps."
-            + " The nodes are in this process and talk over its loopback.",
+        "Compares mkdir and rename between volumes with three metadata replicas and with one."
+            + " The nodes run in this process and connect over loopback.",
     mixinStandardHelpOptions = true)
 public final class ReplicasBench implements Callable<Integer> {
   private static final int[] THREADS = {1, 8};

@@ -10,7 +10,7 @@ public final class DirectoryOption {
       names = "--dir",
       paramLabel = "DIR",
       description =
-          "a directory on the disk to measure; a subdirectory is made there and removed (default: here)")
+          "a directory on the disk to measure; a temporary subdirectory is created in it (default: current directory)")
   private Path directory = Path.of(".");
 
   public Scratch scratch() throws IOException {

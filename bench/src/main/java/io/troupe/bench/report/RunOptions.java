@@ -9,16 +9,22 @@ import picocli.CommandLine.Option;
 
 /** The command-line options that the benchmarks share. */
 public final class RunOptions {
-  @Option(names = "--rounds", paramLabel = "N", description = "rounds whose medians are shown")
+  @Option(
+      names = "--rounds",
+      paramLabel = "N",
+      description = "number of rounds; medians are reported")
   private @Nullable Integer rounds;
 
   @Option(
       names = "--seconds",
       paramLabel = "S",
-      description = "limit of one pass, of which a round has several for each contestant")
+      description = "time limit of one pass; a round has several passes per system")
   private @Nullable Double seconds;
 
-  @Option(names = "--json", paramLabel = "FILE", description = "write the figures there, too")
+  @Option(
+      names = "--json",
+      paramLabel = "FILE",
+      description = "also write the results to this file")
   private @Nullable Path json;
 
   /** Returns the time limit of one pass. */

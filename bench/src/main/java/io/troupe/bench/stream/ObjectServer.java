@@ -62,7 +62,7 @@ final class ObjectServer implements AutoCloseable {
         if (Payload.isStamped(payload, r.object())) {
           answer.ok(MemorySegment.NULL, INCARNATION);
         } else {
-          answer.failed(Errno.EIO, "payload " + r.object() + " holds something else");
+          answer.failed(Errno.EIO, "payload " + r.object() + " has wrong data");
         }
       }
       case READ -> {

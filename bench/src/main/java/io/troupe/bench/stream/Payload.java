@@ -26,6 +26,6 @@ final class Payload {
   }
 
   static void check(MemorySegment payload, long number) {
-    WrongResult.unless(isStamped(payload, number), "payload " + number + " holds something else");
+    WrongResult.unless(isStamped(payload, number), "payload " + number + " has wrong data");
   }
 }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "stream",
     description =
-        "Object frames over Aeron, IPC, and UDP on the loopback device without and with TLS, beside a TCP socket there.",
+        "Compares object streams over Aeron IPC and loopback UDP, with and without TLS, against loopback TCP.",
     mixinStandardHelpOptions = true)
 public final class StreamBench implements Callable<Integer> {
   private static final int SMALL = 4 << 10;

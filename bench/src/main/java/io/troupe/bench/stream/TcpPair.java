@@ -96,7 +96,7 @@ final class TcpPair implements Exchange, AutoCloseable {
   public void receive() throws IOException {
     Sent sent = underWay.remove();
     fill(channel, answer.clear());
-    WrongResult.unless(answer.getLong(0) == sent.number(), "the answer is another request's");
+    WrongResult.unless(answer.getLong(0) == sent.number(), "the reply belongs to another request");
     if (sent.kind() == Kind.READ) {
       MemorySegment part = payload.asSlice(0, sent.bytes());
       fill(channel, part.asByteBuffer());

@@ -204,13 +204,13 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
 
     if (file.isOfLaterVersion()) {
       LOG.warn(
-          "file={} event=backlog-of-later-version advice=\"mount the volume with that one\"",
+          "file={} event=backlog-of-later-version advice=\"mount the volume with that version\"",
           left.path());
       return Optional.empty();
     }
     if (!file.isEmpty() && (!file.isOfThisBoot() || file.isOlderThan(oldest))) {
       LOG.warn(
-          "file={} event=backlog-dropped effect=\"the last changes of a mount that has ended are lost\"",
+          "file={} event=backlog-dropped effect=\"the unflushed metadata changes of an earlier mount are lost\"",
           left.path());
       file.clear();
     }

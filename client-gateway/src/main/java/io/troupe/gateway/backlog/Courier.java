@@ -273,7 +273,8 @@ final class Courier {
                         holder, batch.first(), batch.changes(), open, opens.session(), r));
     var unused =
         answer
-            .exceptionally(failure -> Result.failed(Errno.EIO, "nobody could be asked: " + failure))
+            .exceptionally(
+                failure -> Result.failed(Errno.EIO, "cannot send the request: " + failure))
             .thenAccept(result -> answered(batch, counting, result));
   }
 

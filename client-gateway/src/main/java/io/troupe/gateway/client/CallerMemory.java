@@ -26,7 +26,7 @@ final class CallerMemory {
       MemorySegment memory, Function<MemorySegment, CompletionStage<Result<Integer>>> read) {
     requireUsable(memory);
     if (memory.isReadOnly()) {
-      throw new IllegalArgumentException("a read into memory that is read-only");
+      throw new IllegalArgumentException("cannot read into read-only memory");
     }
     if (isForAnyThread(memory) || memory.byteSize() > MAX_BYTES) {
       return read.apply(memory);
@@ -57,10 +57,10 @@ final class CallerMemory {
 
   private static void requireUsable(MemorySegment memory) {
     if (!memory.scope().isAlive()) {
-      throw new IllegalArgumentException("memory of an arena that is closed");
+      throw new IllegalArgumentException("the segment's arena is closed");
     }
     if (!memory.isAccessibleBy(Thread.currentThread())) {
-      throw new IllegalArgumentException("memory of a confined arena of another thread");
+      throw new IllegalArgumentException("the segment is confined to another thread");
     }
   }
 

@@ -49,7 +49,7 @@ final class ClientKey implements AutoCloseable {
       Security security = LocalNodes.security(config);
       if (security.key().isPresent() && security.mode().takesPlain()) {
         LOG.warn(
-            "security={} event=open-to-all hint=\"this client takes connections without a key\"",
+            "security={} event=open-to-all hint=\"this client accepts connections without a key\"",
             security);
       }
       return new ClientKey(config, KeyFile.of(given).isPresent(), security);

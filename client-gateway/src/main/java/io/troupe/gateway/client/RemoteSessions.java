@@ -85,7 +85,7 @@ final class RemoteSessions {
   void tick(Runnable renew) {
     if (needsOthers.getAndSet(false)) {
       LOG.info(
-          "event=connected-anew cause=\"a node has not heard of this client for ten seconds\"");
+          "event=connected-anew cause=\"a node has had no heartbeat from this client for ten seconds\"");
       givenUp.addAll(sessions.keySet());
       renew.run();
     }

@@ -178,7 +178,7 @@ public final class TroupeClient implements AutoCloseable {
               result instanceof Result.Ok<FileDescription>(FileDescription d)
                       && d.xlocs().isPresent()
                   ? Result.ok(d.xlocs().get())
-                  : Result.failed(Errno.EAGAIN, "the MRC does not tell"));
+                  : Result.failed(Errno.EAGAIN, "the MRC did not return the file's locations"));
     };
   }
 
@@ -273,7 +273,7 @@ public final class TroupeClient implements AutoCloseable {
           if (fs.isDone() || removed) {
             if (removed && !fs.isDone()) {
               LOG.warn(
-                  "volume={} event=removed effect=\"whoever uses it gets ESTALE\"", fs.volume());
+                  "volume={} event=removed effect=\"calls on it fail with ESTALE\"", fs.volume());
             }
             open.remove(fs);
             fs.giveUp();

@@ -106,7 +106,8 @@ public final class TroupeVolume implements AutoCloseable {
                 top.isDirectory()
                     ? TroupeWatch.begin(() -> new TreeWatch(fs.feeds(), top.inode(), cursor))
                     : CompletableFuture.failedFuture(
-                        new FsException(Errno.ENOTDIR, path + ": only directories are watched")));
+                        new FsException(
+                            Errno.ENOTDIR, path + ": only directories can be watched")));
   }
 
   /** A directory, and a name in it that need not exist. */

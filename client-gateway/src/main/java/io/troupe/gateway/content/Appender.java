@@ -56,7 +56,7 @@ final class Appender {
     synchronized (this) {
       if (waiting.size() >= MAX_WAITING) {
         return CompletableFuture.completedFuture(
-            Result.failed(Errno.EIO, "too many writes wait to be appended to one file"));
+            Result.failed(Errno.EIO, "too many appends are queued for one file"));
       }
       waiting.add(mine);
     }

@@ -529,7 +529,7 @@ public record FileContent(
                     .complete(
                         Result.failed(
                             Errno.EIO,
-                            "file " + open.file() + " was changed by others all the time"));
+                            "file " + open.file() + " kept being truncated or migrated"));
               }
             });
   }

@@ -60,7 +60,8 @@ public record FileSpace(ClusterPort cluster, Mrc mrc) {
   public CompletionStage<Result<Long>> seek(OpenInode open, long offset, boolean hole) {
     long size = open.content().sizeBytes();
     if (offset < 0 || offset >= size) {
-      return CompletableFuture.completedFuture(Result.failed(Errno.ENXIO, "behind the end"));
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.ENXIO, "offset is outside the file"));
     }
     Holes holes = holes(open.file(), open.content().target().xlocs().first(), size);
     return (hole ? holes.hole(offset) : holes.data(offset))
@@ -93,7 +94,9 @@ public record FileSpace(ClusterPort cluster, Mrc mrc) {
             })
         .toCompletableFuture()
         .completeOnTimeout(
-            Result.failed(Errno.ETIMEDOUT, "an OSD is silent"), SOON_MILLIS, TimeUnit.MILLISECONDS);
+            Result.failed(Errno.ETIMEDOUT, "an OSD did not reply"),
+            SOON_MILLIS,
+            TimeUnit.MILLISECONDS);
   }
 
   private Holes holes(FileId file, ReplicaLocation replica, long sizeBytes) {

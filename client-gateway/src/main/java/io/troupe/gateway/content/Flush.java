@@ -273,7 +273,7 @@ public final class Flush {
       asked = CompletableFuture.failedStage(e);
     }
     asked
-        .exceptionally(failure -> Result.failed(Errno.EIO, "nobody could be asked: " + failure))
+        .exceptionally(failure -> Result.failed(Errno.EIO, "cannot send the request: " + failure))
         .thenAccept(answer);
   }
 
@@ -449,7 +449,7 @@ public final class Flush {
     }
     LOG.error("osd={} files={} event=unsynced-writes-lost", q.osd(), missing);
     return Result.failed(
-        Errno.EIO, "OSD " + q.osd() + " lost what was written to " + missing + " files");
+        Errno.EIO, "OSD " + q.osd() + " lost unsynced data of " + missing + " files");
   }
 
   /** Completes when all stages have, with the first failure if there is one. */

@@ -393,7 +393,7 @@ final class FlushCore {
    * @param answer the incarnation that now has the writes, or EEXIST if some cannot be replayed
    */
   synchronized List<FlushStep> rewritten(OsdId osd, Result<Long> answer) {
-    Question q = Objects.requireNonNull(asked.get(osd), "it was not asked");
+    Question q = Objects.requireNonNull(asked.get(osd), "no sync was sent to the OSD");
     List<FlushStep> steps = new ArrayList<>(3);
     boolean lost = content.kept().takeLoss(osd);
     if (!lost && answer instanceof Result.Ok<Long>(Long incarnation)) {
@@ -520,7 +520,7 @@ final class FlushCore {
   private Result<Done> lost(String by, List<FlushStep> steps) {
     content.lossTold();
     steps.add(new FlushStep.TellLoss(by));
-    outcome = Result.failed(Errno.EIO, by + " was started anew and lost writes to file " + file);
+    outcome = Result.failed(Errno.EIO, by + " restarted and lost writes to file " + file);
     return outcome;
   }
 }

@@ -58,7 +58,7 @@ record Holes(ReplicaLocation replica, long sizeBytes, Osds osds) {
         .thenApply(
             found ->
                 found instanceof Result.Ok<Long>(Long at) && at >= sizeBytes
-                    ? Result.failed(Errno.ENXIO, "no content follows")
+                    ? Result.failed(Errno.ENXIO, "no data after the offset")
                     : found);
   }
 

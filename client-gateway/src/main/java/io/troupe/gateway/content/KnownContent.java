@@ -117,7 +117,7 @@ public final class KnownContent {
             .orElseThrow(
                 () ->
                     new IllegalArgumentException(
-                        "inode " + d.attributes().inode() + " is no regular file"));
+                        "inode " + d.attributes().inode() + " is not a regular file"));
     this.sizeBytes = d.attributes().sizeBytes();
     this.confirmedBytes = sizeBytes;
     this.truncateEpoch = d.attributes().truncateEpoch();

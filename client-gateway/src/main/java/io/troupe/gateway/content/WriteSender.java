@@ -385,7 +385,7 @@ final class WriteSender {
         if (tenure != NO_TENURE && shared.keeps(WriteBackRule.DEADLINE_WITHIN_TERM)) {
           long left = leases.termLeftNanos(inode);
           if (left < MIN_TERM_NANOS || tenure != leases.tenure(inode)) {
-            failed(false, "no MRC renews the lease");
+            failed(false, "no MRC has renewed the delegation lease");
             return;
           }
           patience = Duration.ofNanos(left / 2);
@@ -412,7 +412,8 @@ final class WriteSender {
               left.isPositive()
                   ? shared.content().io().once(osd, request, data, left)
                   : CompletableFuture.completedFuture(
-                      Result.<Transfer>failed(Errno.EBUSY, "the lease ran out before the write")),
+                      Result.<Transfer>failed(
+                          Errno.EBUSY, "the delegation lease expired before the write was sent")),
           answer -> answered(extent, osd, request, answer));
     };
   }

@@ -59,7 +59,7 @@ record ContentCalls(
     return CompletableFuture.completedFuture(
         Result.failed(
             Errno.EINVAL,
-            "offset or length out of range; one call carries at most "
+            "offset or length out of range; one call transfers at most "
                 + MAX_TRANSFER_BYTES
                 + " bytes, not "
                 + memory.byteSize()));
@@ -151,10 +151,12 @@ record ContentCalls(
       return badHandle(handle);
     }
     if (offset < 0 || length <= 0) {
-      return CompletableFuture.completedFuture(Result.failed(Errno.EINVAL, "no range"));
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EINVAL, "invalid offset or length"));
     }
     if (offset > Attributes.MAX_SIZE_BYTES - length) {
-      return CompletableFuture.completedFuture(Result.failed(Errno.EFBIG, "the file would be"));
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EFBIG, "the range exceeds the maximum file size"));
     }
     return content
         .look(open, offset)
@@ -169,7 +171,8 @@ record ContentCalls(
       OpenInode open, long offset, long end, boolean keepsSize, boolean clearsPrivileges) {
     if (!space.hasRoom(open, end - Math.max(offset, open.content().sizeBytes()))) {
       return CompletableFuture.completedFuture(
-          Result.failed(Errno.ENOSPC, "the OSDs of file " + open.file() + " have less free"));
+          Result.failed(
+              Errno.ENOSPC, "the OSDs of file " + open.file() + " have too little free space"));
     }
     return withoutPrivileges(
         open,
@@ -187,7 +190,8 @@ record ContentCalls(
       return badHandle(handle);
     }
     if (offset < 0 || length <= 0 || offset > Long.MAX_VALUE - length) {
-      return CompletableFuture.completedFuture(Result.failed(Errno.EINVAL, "no range"));
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EINVAL, "invalid offset or length"));
     }
     return withoutPrivileges(
         open,

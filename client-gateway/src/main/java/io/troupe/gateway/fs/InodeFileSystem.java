@@ -269,6 +269,6 @@ public interface InodeFileSystem {
    */
   default CompletionStage<Result<CheckedContent>> check(long inode) {
     return CompletableFuture.completedFuture(
-        Result.failed(Errno.EOPNOTSUPP, "there are no copies to be checked"));
+        Result.failed(Errno.EOPNOTSUPP, "this file system has no replicas to verify"));
   }
 }

@@ -171,7 +171,7 @@ final class LockFence {
           return CompletableFuture.completedFuture(failure(inode));
         }
         return limit <= 0
-            ? Steps.failed(Errno.EBUSY, "no MRC confirms the locks on inode " + inode)
+            ? Steps.failed(Errno.EBUSY, "no MRC has confirmed the locks on inode " + inode)
             : below.transfer(
                 osd,
                 request,

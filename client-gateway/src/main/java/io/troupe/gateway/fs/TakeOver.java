@@ -165,9 +165,9 @@ record TakeOver(
                 result instanceof Result.Failed<Done> f
                     ? Result.failed(
                         Errno.EIO,
-                        "the last changes of an earlier mount cannot be handed over: "
+                        "cannot replay the buffered changes of an earlier mount: "
                             + f.detail()
-                            + "; they are kept, mount again when the MRCs answer")
+                            + "; the changes are kept, so mount again when the MRCs are reachable")
                     : result);
   }
 

@@ -81,7 +81,7 @@ public final class VolumeQuotas {
   public void enclose(long directory) {
     var unused = record();
     if (!await(fs.getAttributes(directory)).isDirectory()) {
-      throw new FsException(Errno.ENOTDIR, "only a directory has a quota or a key of its own");
+      throw new FsException(Errno.ENOTDIR, "only a directory can have a quota or a restricted key");
     }
     if (directory == FileId.ROOT_INODE) {
       return;
@@ -89,7 +89,8 @@ public final class VolumeQuotas {
     enclose(directory, 0, List.of(directory));
     for (int walks = 1; encloseAll(directory) > 0; walks++) {
       if (walks == MOST_WALKS) {
-        throw new FsException(Errno.EAGAIN, "others move files about in that directory; try again");
+        throw new FsException(
+            Errno.EAGAIN, "other clients keep moving files in that directory; try again");
       }
     }
     if (cluster.view().protocol() >= Protocol.RESILIENCE) {

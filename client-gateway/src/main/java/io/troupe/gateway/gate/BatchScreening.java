@@ -77,7 +77,7 @@ record BatchScreening(Lookout lookout) {
   CompletionStage<Result<VolumeCommand.Repeatable>> screen(VolumeCommand.HandOver c) {
     if (Math.max(c.changes().size(), c.opens().size()) > VolumeCommand.MAX_HANDED_OVER) {
       return Steps.failed(
-          Errno.EINVAL, "more than " + VolumeCommand.MAX_HANDED_OVER + " changes at a time");
+          Errno.EINVAL, "more than " + VolumeCommand.MAX_HANDED_OVER + " changes in one batch");
     }
     // The MRC counts an inode of the batch as reachable only if it really creates the inode.
     Set<Long> announced = new HashSet<>();

@@ -99,7 +99,7 @@ final class GuestSessions {
   synchronized ActorRef<?> at(String address, Bearer guest, Consumer<SessionNews> tell) {
     Matcher m = ADDRESS.matcher(address);
     if (!m.matches()) {
-      throw new SerializationException("an actor that is no session");
+      throw new SerializationException("the actor is not a session");
     }
     String name = m.group(1);
     Ended dead = ended.get(name);

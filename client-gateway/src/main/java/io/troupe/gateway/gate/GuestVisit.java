@@ -73,7 +73,7 @@ record GuestVisit(
 
   @Override
   public void unreadable() {
-    security.refusedRequest(guest + " has sent what is no request of a client");
+    security.refusedRequest(guest + " has sent an invalid client request");
   }
 
   @Override
@@ -87,14 +87,14 @@ record GuestVisit(
         && partition.filter(p -> !keeps(registry, p)).isPresent()) {
       entities.askForNewer();
       asker.tell(
-          Result.failed(Errno.EAGAIN, "this node does not keep partition " + partition.get()));
+          Result.failed(Errno.EAGAIN, "this node is not a member of partition " + partition.get()));
     } else if (grant().isLimited()
         && Vocabulary.defers(command)
         && registry.view().protocol() < Protocol.BULK_TRANSFERS) {
       // An MRC of an earlier release would ignore the restriction.
       asker.tell(Result.failed(Errno.EAGAIN, "not all nodes can check deferred changes yet"));
     } else if (locksOf(command).filter(sessions::hasEnded).isPresent()) {
-      asker.tell(Result.failed(Errno.EAGAIN, "the session was given up"));
+      asker.tell(Result.failed(Errno.EAGAIN, "the session has expired"));
     } else {
       carryOut(command, asker);
     }
@@ -125,7 +125,7 @@ record GuestVisit(
 
   private Optional<String> flaw(RelayCommand command, Optional<PartitionId> partition) {
     return switch (Vocabulary.of(command)) {
-      case NODE -> Optional.of("has sent what only nodes say to each other");
+      case NODE -> Optional.of("has sent a message that only nodes may send");
       case UNLIMITED_GUEST ->
           grant().isLimited()
               ? Optional.of(
@@ -136,7 +136,7 @@ record GuestVisit(
       case ANY_GUEST ->
           partition
               .filter(p -> !grant().has(p.volume()))
-              .map(p -> "has asked for another volume than that of its key");
+              .map(p -> "has requested a volume that its key does not cover");
     };
   }
 

@@ -135,6 +135,6 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways, boolea
     return isGone && !below.attributes().isDirectory()
         ? Steps.ok(now)
         : Steps.failed(
-            Errno.EAGAIN, "the way to inode " + below.attributes().inode() + " is not known now");
+            Errno.EAGAIN, "the path to inode " + below.attributes().inode() + " is not known now");
   }
 }

@@ -72,7 +72,7 @@ record Screening(Lookout lookout) {
     return switch (command) {
       case VolumeCommand.Once c -> once(c.attempt(), c.command());
       case VolumeCommand.Change _, VolumeCommand.Durable _, VolumeCommand.HandOver _ ->
-          Steps.failed(Errno.EINVAL, "a guest names its changes");
+          Steps.failed(Errno.EINVAL, "a change from an untrusted client needs an operation id");
       case VolumeCommand.Held c ->
           Steps.then(read(c.read()), read -> Steps.ok(new VolumeCommand.Held(c.holder(), read)));
       case VolumeCommand.Relaxed c ->
@@ -84,7 +84,7 @@ record Screening(Lookout lookout) {
       case VolumeCommand.Watch c ->
           seesAll()
               ? Steps.ok(c)
-              : Steps.denied("changes are watched with a key for the whole volume and all users");
+              : Steps.denied("watching changes needs a key for the whole volume and all users");
       case VolumeCommand.OpenFile c -> seen(c.inode(), c, found -> true);
       case VolumeCommand.Reopen c when !seesAll() -> reopen(c);
       case VolumeCommand.RenewSession c when grant().isLimited() ->
@@ -126,7 +126,7 @@ record Screening(Lookout lookout) {
    */
   private CompletionStage<Result<VolumeCommand>> reopen(VolumeCommand.Reopen c) {
     if (c.files().size() > VolumeCommand.MAX_REOPENED) {
-      return Steps.failed(Errno.EINVAL, c.files().size() + " files at a time");
+      return Steps.failed(Errno.EINVAL, c.files().size() + " files are too many for one request");
     }
     List<CompletableFuture<Result<OpenCount>>> looks =
         c.files().stream()
@@ -147,7 +147,7 @@ record Screening(Lookout lookout) {
                           r ->
                               r instanceof Result.Failed<OpenCount> f
                                   && (f.errno() == Errno.EAGAIN || f.errno() == Errno.ETIMEDOUT))
-                  ? Result.failed(Errno.EAGAIN, "not all files could be looked at")
+                  ? Result.failed(Errno.EAGAIN, "not all files could be checked")
                   : Result.ok(
                       new VolumeCommand.Reopen(
                           c.incarnation(),

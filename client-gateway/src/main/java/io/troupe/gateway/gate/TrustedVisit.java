@@ -39,7 +39,7 @@ record TrustedVisit(
     switch (command) {
       case RelayCommand.ToVolume c -> {
         if (GuestVisit.locksOf(c).filter(sessions::hasEnded).isPresent()) {
-          asker.tell(Result.failed(Errno.EAGAIN, "the session was given up"));
+          asker.tell(Result.failed(Errno.EAGAIN, "the session has expired"));
         } else if (isMemberOrRefuses(c.partition(), asker)) {
           entities.tell(registry.self(), c.partition(), c.command());
         }
@@ -60,7 +60,8 @@ record TrustedVisit(
     boolean isMember = GuestVisit.keeps(registry, partition);
     if (!isMember) {
       entities.askForNewer();
-      asker.tell(Result.failed(Errno.EAGAIN, "this node does not keep partition " + partition));
+      asker.tell(
+          Result.failed(Errno.EAGAIN, "this node is not a member of partition " + partition));
     }
     return isMember;
   }

@@ -111,7 +111,8 @@ public final class BoundedIo {
       case REFUSED ->
           mine.done()
               .complete(
-                  Result.failed(Errno.EIO, "too many requests of one file wait for OSD " + osd));
+                  Result.failed(
+                      Errno.EIO, "too many requests for one file are queued for OSD " + osd));
     }
     return mine.done();
   }
@@ -167,7 +168,8 @@ public final class BoundedIo {
       w.done()
           .complete(
               Result.failed(
-                  Errno.EIO, "earlier requests of the file are not answered by OSD " + osd));
+                  Errno.EIO,
+                  "timed out in the queue behind the file's earlier requests to OSD " + osd));
     }
   }
 
@@ -179,7 +181,8 @@ public final class BoundedIo {
             left ->
                 anyMoved && hasMoved(key, w.request().viewVersion())
                     ? CompletableFuture.completedFuture(
-                        Result.failed(Errno.EAGAIN, "the content has moved from OSD " + key.osd()))
+                        Result.failed(
+                            Errno.EAGAIN, "the file's data was migrated from OSD " + key.osd()))
                     // Half for the queue and half for the OSD, which thus never starts the request
                     // after the deadline.
                     : below.transfer(key.osd(), w.request(), w.memory(), left.dividedBy(2)))

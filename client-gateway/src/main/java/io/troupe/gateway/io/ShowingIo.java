@@ -66,7 +66,7 @@ public record ShowingIo(
 
     private CompletionStage<Result<Transfer>> with(HeldCapabilities.Held held) {
       if (!held.says().osds().contains(osd)) {
-        return failed(Errno.EAGAIN, "the content has moved from OSD " + osd);
+        return failed(Errno.EAGAIN, "the file's data was migrated from OSD " + osd);
       }
       HeldCapabilities.Seen by = new HeldCapabilities.Seen(osd, io.cluster.nodeOf(osd));
       if (held.seenBy().contains(by)) {

@@ -12,7 +12,9 @@ import java.util.concurrent.CompletionStage;
 public interface Whereabouts {
   /** A locator that always fails, for a client without an MRC to ask. */
   Whereabouts UNKNOWN =
-      file -> CompletableFuture.completedFuture(Result.failed(Errno.EAGAIN, "nobody is asked"));
+      file ->
+          CompletableFuture.completedFuture(
+              Result.failed(Errno.EAGAIN, "no locator is configured"));
 
   /** Looks up the location, without retries. */
   CompletionStage<Result<XLocSet>> of(FileId file);

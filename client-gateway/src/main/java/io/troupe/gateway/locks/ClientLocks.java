@@ -359,7 +359,8 @@ public final class ClientLocks {
     synchronized (this) {
       if (shared.get(inode) != file || !file.isTelling(telling)) {
         return CompletableFuture.completedFuture(
-            Result.failed(Errno.EBADF, "inode " + inode + " was closed, or more is told of it"));
+            Result.failed(
+                Errno.EBADF, "inode " + inode + " was closed, or its lock update was superseded"));
       }
       // Keep the claim until now, so that a restarted MRC reserves the file until the first update.
       port.share(inode);

@@ -31,8 +31,7 @@ record Access(Caller caller, int umask) {
     int mode = usual;
     for (FileAttribute<?> a : attributes) {
       if (!a.name().equals("posix:permissions") || !(a.value() instanceof Set<?> permissions)) {
-        throw new UnsupportedOperationException(
-            "'" + a.name() + "' cannot be set when something is made");
+        throw new UnsupportedOperationException("'" + a.name() + "' cannot be set at creation");
       }
       mode = bits(permissions);
     }

@@ -62,7 +62,7 @@ final class Copies {
   static void copy(Path source, Path target, CopyOption... options) throws IOException {
     Copies c = new Copies(source, target, options);
     if (c.atomic) {
-      throw new UnsupportedOperationException("a copy with ATOMIC_MOVE");
+      throw new UnsupportedOperationException("a copy does not support ATOMIC_MOVE");
     }
     c.copy(c.sourceAttributes());
   }

@@ -71,7 +71,7 @@ final class Globs {
         case '[' -> characters();
         case '{' -> {
           if (inGroup) {
-            throw wrong("a group in a group");
+            throw wrong("groups cannot be nested");
           }
           regex.append("(?:(?:");
           inGroup = true;
@@ -94,7 +94,7 @@ final class Globs {
       }
     }
     if (inGroup) {
-      throw wrong("a group without }");
+      throw wrong("missing }");
     }
     return regex.toString();
   }
@@ -142,7 +142,7 @@ final class Globs {
       first = 0;
     }
     if (ends()) {
-      throw wrong("no ]");
+      throw wrong("missing ]");
     }
     at++;
     regex.append("]]");

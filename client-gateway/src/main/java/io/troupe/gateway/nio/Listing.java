@@ -30,7 +30,8 @@ final class Listing implements DirectoryStream<Path> {
   @Override
   public synchronized Iterator<Path> iterator() {
     if (closed || given) {
-      throw new IllegalStateException(closed ? "it is closed" : "there is one iterator only");
+      throw new IllegalStateException(
+          closed ? "the directory stream is closed" : "the iterator has already been returned");
     }
     given = true;
     return new Names();

@@ -40,7 +40,8 @@ final class Principals extends UserPrincipalLookupService {
       case Group g -> g.id();
       default ->
           throw new ProviderMismatchException(
-              principal.getName() + " is of another file system; look its number up in this one");
+              principal.getName()
+                  + " belongs to another file system; look up its numeric id in this one");
     };
   }
 

@@ -44,7 +44,7 @@ final class Text {
         throw new InvalidPathException(text, "a name cannot have the character NUL", i);
       } else if (Character.isSurrogate(c)) {
         if (c < ESCAPE + 0x80 || c > ESCAPE + 0xFF) {
-          throw new InvalidPathException(text, "half a character", i);
+          throw new InvalidPathException(text, "unpaired surrogate", i);
         }
         out.writeBytes(text.substring(done, i).getBytes(StandardCharsets.UTF_8));
         out.write(c - ESCAPE);

@@ -135,7 +135,7 @@ final class TroupeChannel extends FileChannel {
 
   private int readAt(ByteBuffer destination, long offset) throws IOException {
     if (destination.isReadOnly()) {
-      throw new IllegalArgumentException("a read into a buffer that is read-only");
+      throw new IllegalArgumentException("cannot read into a read-only buffer");
     }
     if (!destination.hasRemaining()) {
       return 0;

@@ -233,7 +233,7 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
   public void createSymbolicLink(Path link, Path target, FileAttribute<?>... attributes)
       throws IOException {
     if (attributes.length > 0) {
-      throw new UnsupportedOperationException("a symbolic link with attributes");
+      throw new UnsupportedOperationException("a symbolic link cannot be created with attributes");
     }
     tree(link).makeLink(TroupePath.of(link), TroupePath.of(target).bytes());
   }

@@ -221,8 +221,7 @@ final class TroupePath implements Path {
   public Path relativize(Path other) {
     TroupePath to = of(other);
     if (to.absolute != absolute) {
-      throw new IllegalArgumentException(
-          "one of them begins at the root, the other does not: " + this + ", " + to);
+      throw new IllegalArgumentException("only one of the paths is absolute: " + this + ", " + to);
     }
     if (isEmpty()) {
       return to;
@@ -240,7 +239,8 @@ final class TroupePath implements Path {
     }
     List<Name> up = begin.subList(common, begin.size());
     if (up.contains(UP)) {
-      throw new IllegalArgumentException("nobody knows the way from " + this + " to " + other);
+      throw new IllegalArgumentException(
+          "cannot compute a relative path from " + this + " to " + other);
     }
     List<Name> way = new ArrayList<>(Collections.nCopies(up.size(), UP));
     way.addAll(end.subList(common, end.size()));

@@ -378,7 +378,7 @@ public final class Opener implements NewOpens {
       return CompletableFuture.completedFuture(
           Result.failed(
               d.attributes().isDirectory() ? Errno.EISDIR : Errno.EINVAL,
-              "inode " + inode + " is no regular file"));
+              "inode " + inode + " is not a regular file"));
     }
     OptionalLong handle = handles.add(new FileId(volume, inode), d, since);
     if (handle.isEmpty()) {

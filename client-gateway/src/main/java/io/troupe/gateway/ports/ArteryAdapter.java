@@ -95,7 +95,7 @@ final class ArteryAdapter {
   }
 
   private Generation start(String towards) {
-    LOG.info("node={} event=using-artery cause=\"the node takes no client links\"", towards);
+    LOG.info("node={} event=using-artery cause=\"the node does not accept client links\"", towards);
     Config config =
         ConfigFactory.parseMap(
                 Map.of(
@@ -176,7 +176,7 @@ final class ArteryAdapter {
     /** The proxy of the session with that actor path. */
     synchronized ActorRef<?> proxy(String path) {
       if (isRetired) {
-        throw new SerializationException("the connection is over");
+        throw new SerializationException("the connection is closed");
       }
       return proxies.computeIfAbsent(
           path.replaceAll("^.*/|#.*$", ""),

@@ -130,6 +130,6 @@ final class ArteryLink implements NodeLink {
   @Override
   public void close() {
     closed = true;
-    unanswered.forEach(a -> a.completeExceptionally(new IOException("the connection is over")));
+    unanswered.forEach(a -> a.completeExceptionally(new IOException("the connection is closed")));
   }
 }

@@ -94,7 +94,7 @@ public interface ClusterPort {
    * io.troupe.gateway.relay.RelayCommand.Use}.
    */
   default CompletionStage<Result<byte[]>> askGate(FileId file, OptionalInt uid, int rights) {
-    return unreachable(Errno.EOPNOTSUPP, "this client is no guest");
+    return unreachable(Errno.EOPNOTSUPP, "a trusted client needs no capability");
   }
 
   /** Whether the volume has that feature, according to the cached view of the DIR. */

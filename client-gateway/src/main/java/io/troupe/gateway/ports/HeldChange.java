@@ -53,9 +53,10 @@ final class HeldChange {
       case VolumeCommand.OpenFiles c -> {}
       case VolumeCommand.Durable(VolumeCommand.Change c) -> begins(c);
       case VolumeCommand.Change c -> begins(c);
-      case VolumeCommand.BeginTruncate c -> throw new IllegalArgumentException("a File's: " + c);
+      case VolumeCommand.BeginTruncate c ->
+          throw new IllegalArgumentException("only a File entity may send " + c);
       case VolumeCommand.HandOver c ->
-          throw new IllegalArgumentException("it would wait for itself");
+          throw new IllegalArgumentException("a backlog flush would wait for itself");
     }
     hasCome();
     return attempt.heldBy(holder.id(), change.filter(OwnChange::wantsAlone).isPresent());

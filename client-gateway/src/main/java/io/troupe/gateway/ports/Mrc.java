@@ -334,7 +334,8 @@ public final class Mrc {
                 mayBegin.getAsBoolean()
                     ? cluster.askVolume(partition, command)
                     : CompletableFuture.completedFuture(
-                        Result.failed(Errno.EAGAIN, "the MRC has not answered what came before"))));
+                        Result.failed(
+                            Errno.EAGAIN, "the MRC has not answered an earlier request"))));
   }
 
   private static <T> CompletionStage<Result<T>> noted(
@@ -448,7 +449,7 @@ public final class Mrc {
     Optional<OperationId> taken = before.or(changes::take);
     if (taken.isEmpty()) {
       return CompletableFuture.completedFuture(
-          Result.failed(Errno.EIO, "this client has " + OperationId.PLACES + " changes under way"));
+          Result.failed(Errno.EIO, "this client has " + OperationId.PLACES + " changes in flight"));
     }
     OperationId id = taken.get();
     memo.note(

@@ -54,6 +54,6 @@ public final class MrcClock extends Clock {
 
   @Override
   public Clock withZone(ZoneId zone) {
-    throw new UnsupportedOperationException("times of files have no zone");
+    throw new UnsupportedOperationException("file timestamps have no time zone");
   }
 }

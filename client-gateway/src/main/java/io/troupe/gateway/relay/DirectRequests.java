@@ -168,7 +168,7 @@ public final class DirectRequests implements RequestServer.Handler {
       visit.take(asked.get(), asker.join());
     } else {
       visit.unreadable();
-      asker.join().tell(Result.failed(Errno.EACCES, "that is no request of a client"));
+      asker.join().tell(Result.failed(Errno.EACCES, "the message is not a valid client request"));
     }
   }
 

@@ -24,8 +24,7 @@ public record Feeds(VolumeId volume, ClusterPort cluster, Mrc mrc) implements So
   @Override
   public int partitions() {
     if (cluster.view().protocol() < Protocol.DELEGATIONS) {
-      throw new FsException(
-          Errno.EOPNOTSUPP, "to watch needs a cluster whose nodes all run this version");
+      throw new FsException(Errno.EOPNOTSUPP, "watching requires all nodes to be upgraded");
     }
     return cluster
         .view()

@@ -78,7 +78,9 @@ class HolesTest {
       }
       assertThat(of(holes.data(offset)))
           .isEqualTo(
-              data < size ? Result.ok(data) : Result.failed(Errno.ENXIO, "no content follows"));
+              data < size
+                  ? Result.ok(data)
+                  : Result.failed(Errno.ENXIO, "no data after the offset"));
       assertThat(of(holes.hole(offset))).isEqualTo(Result.ok(Math.min(hole, size)));
     }
     long blocks = 0;

@@ -65,7 +65,7 @@ public record Inheritance(Estate estate, int memory, List<Integer> channels) {
 
   private static MountException unknownFormat() {
     return new MountException(
-        "cannot take a mount over from a later version of Troupe; mount it anew");
+        "cannot take a mount over from a later version of Troupe; mount it again");
   }
 
   private static MemorySegment map(int fd) throws IOException {

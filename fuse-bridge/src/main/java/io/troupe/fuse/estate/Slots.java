@@ -82,7 +82,8 @@ final class Slots {
   synchronized int add(long kind, long... words) {
     int slot = taken.nextClearBit(0);
     if (slot == MOST) {
-      throw new FsException(Errno.ENOSPC, "a mount has " + MOST + " open files and locks at most");
+      throw new FsException(
+          Errno.ENOSPC, "a mount supports at most " + MOST + " open files and locks");
     }
     taken.set(slot);
     WORD.setRelease(memory, 8L, (long) Math.max(inUse(), slot + 1));

@@ -51,7 +51,7 @@ final class HelperMounter implements Mounter {
               + directory
               + ": "
               + e.getMessage()
-              + "; others than root need "
+              + "; non-root users need "
               + PROGRAM
               + " (package fuse3)",
           e);
@@ -64,7 +64,7 @@ final class HelperMounter implements Mounter {
               + directory
               + ": "
               + (outcome.errors().isEmpty()
-                  ? PROGRAM + " ended with code " + outcome.exitCode()
+                  ? PROGRAM + " exited with code " + outcome.exitCode()
                   : outcome.errors()));
     }
     return DeviceChannel.of(outcome.descriptor());
@@ -84,7 +84,7 @@ final class HelperMounter implements Mounter {
     } catch (InterruptedException e) {
       p.destroyForcibly();
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while " + directory + " was unmounted", e);
+      throw new IOException("interrupted while " + directory + " was being unmounted", e);
     }
     String text = new String(p.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
     if (p.exitValue() == 0) {

@@ -74,7 +74,8 @@ final class Bequest {
     List<Long> lost = client.takeOver(estate.identity(), files, estate.locks().all());
     if (!lost.isEmpty()) {
       LOG.warn(
-          "files={} event=not-opened-again effect=\"who has them open gets EBADF\"", lost.size());
+          "files={} event=not-opened-again effect=\"calls on their handles fail with EBADF\"",
+          lost.size());
     }
     handles.forEach(h -> byRequest.put(h.request(), h.file()));
     keep(estate);

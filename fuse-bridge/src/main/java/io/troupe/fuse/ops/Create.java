@@ -76,7 +76,7 @@ final class Create implements Operation {
     return opened instanceof Result.Ok<OpenedFile>(OpenedFile file)
             && caller != ROOT
             && file.attributes().uid() != caller
-        ? opening.failed(file, Errno.ESTALE, "made by another user")
+        ? opening.failed(file, Errno.ESTALE, "created by another user")
         : CompletableFuture.completedFuture(opened);
   }
 

@@ -78,7 +78,9 @@ final class Listing {
     if (used == 0 && !(page.last() && page.entries().isEmpty())) {
       // An empty reply would silently truncate the listing.
       throw new IllegalStateException(
-          page.entries().isEmpty() ? "empty page before the last" : "no room for an entry");
+          page.entries().isEmpty()
+              ? "empty page before the last"
+              : "the reply buffer is too small for one entry");
     }
     r.reply(used);
   }

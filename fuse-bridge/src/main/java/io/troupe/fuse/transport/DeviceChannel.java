@@ -109,7 +109,7 @@ public final class DeviceChannel implements Channel {
   public void silence() {
     int r = Descriptors.replaceByNull(fd);
     if (r < 0) {
-      LOG.error("the connection of a mount stays: errno {}", -r);
+      LOG.error("cannot close the FUSE connection: errno {}", -r);
     }
   }
 

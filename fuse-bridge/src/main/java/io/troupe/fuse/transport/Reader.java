@@ -29,7 +29,7 @@ public final class Reader implements Runnable {
     try {
       serveAll();
     } catch (IOException e) {
-      LOG.error("reader ends", e);
+      LOG.error("FUSE reader failed", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -355,7 +355,7 @@ public final class Request {
     }
     if (n < RequestHeader.BYTES || RequestHeader.length(memory, START) != n) {
       throw new IOException(
-          "the kernel sent a request of " + n + " bytes with another length in it");
+          "the kernel sent a request of " + n + " bytes whose header has a different length");
     }
     receivedNanos = pool.slowRequests().now();
     length = n;
@@ -391,7 +391,7 @@ public final class Request {
       }
     } catch (Throwable t) {
       if (handedOver) {
-        LOG.error("handler went on with a request that it had handed over", t);
+        LOG.error("handler failed after handing off its request", t);
       } else {
         crash(t);
       }

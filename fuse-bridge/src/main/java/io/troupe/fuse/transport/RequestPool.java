@@ -117,7 +117,7 @@ public final class RequestPool implements AutoCloseable {
   public void close() {
     synchronized (this) {
       if (free.size() < active.size()) {
-        throw new IllegalStateException(active.size() - free.size() + " requests are under way");
+        throw new IllegalStateException(active.size() - free.size() + " requests are in flight");
       }
     }
     arena.close();

@@ -147,7 +147,7 @@ public final class LeaseNode {
       return;
     }
     if (!Proposer.isMember(self, view)) {
-      effects.tell(new LeaseEvent.Refused(id, "node " + self + " is none of " + view, now));
+      effects.tell(new LeaseEvent.Refused(id, "node " + self + " is not a member of " + view, now));
       return;
     }
     if (view.version() < cell.acceptor.view()) {

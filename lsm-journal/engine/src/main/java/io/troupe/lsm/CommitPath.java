@@ -86,7 +86,7 @@ final class CommitPath {
       refused.forEach(Conditions.Refused::tell);
     } catch (RuntimeException | Error e) {
       // It is unknown how much was written, so fail these commits and all later ones.
-      var cause = new IOException("a commit ended in the middle: " + e, e);
+      var cause = new IOException("unexpected error during a commit: " + e, e);
       core.fail(cause);
       failAll(group, cause);
     } finally {
@@ -113,7 +113,9 @@ final class CommitPath {
                 });
       } catch (NoSpaceException e) {
         admitted.forEach(
-            commit -> commit.fail(StoreException.Kind.NO_SPACE, "no room for the log"));
+            commit ->
+                commit.fail(
+                    StoreException.Kind.NO_SPACE, "not enough disk space for the write-ahead log"));
         return;
       }
       if (wal.segment() != segment) {

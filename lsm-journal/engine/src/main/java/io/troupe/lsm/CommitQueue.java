@@ -82,9 +82,10 @@ final class CommitQueue {
     this.thread.setDaemon(true);
     this.thread.setUncaughtExceptionHandler(
         (t, e) -> {
-          engine.fail(new IOException("the log thread ended: " + e, e));
+          engine.fail(new IOException("the log thread terminated: " + e, e));
           ended = true;
-          group.forEach(commit -> commit.fail(StoreException.Kind.FAILED, "the log thread ended"));
+          group.forEach(
+              commit -> commit.fail(StoreException.Kind.FAILED, "the log thread terminated"));
           rejectQueued();
         });
   }
@@ -115,7 +116,7 @@ final class CommitQueue {
       queuedBytes.addAndGet(-bytes);
       commit.fail(
           StoreException.Kind.OVERLOADED,
-          "more than " + options.commitQueueBytes() + " bytes wait");
+          "more than " + options.commitQueueBytes() + " bytes are in the commit queue");
       return;
     }
     queue.add(commit);
@@ -154,7 +155,7 @@ final class CommitQueue {
         written = true;
       }
     } catch (RuntimeException | Error e) {
-      engine.fail(new IOException("a commit ended in the middle: " + e, e));
+      engine.fail(new IOException("unexpected error during a commit: " + e, e));
       throw e;
     } finally {
       release();
@@ -206,8 +207,11 @@ final class CommitQueue {
         }
       }
     } catch (RuntimeException | Error e) {
-      engine.fail(new IOException("a commit ended in the middle: " + e, e));
-      first.forEach(commit -> commit.fail(StoreException.Kind.FAILED, "its volunteer ended"));
+      engine.fail(new IOException("unexpected error during a commit: " + e, e));
+      first.forEach(
+          commit ->
+              commit.fail(
+                  StoreException.Kind.FAILED, "the caller thread that was writing the log failed"));
       throw e;
     } finally {
       release();

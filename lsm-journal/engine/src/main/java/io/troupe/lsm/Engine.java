@@ -126,8 +126,7 @@ final class Engine implements AutoCloseable {
       return engine;
     } catch (OutOfMemoryError e) {
       throw new IOException(
-          "too little native memory for what the log holds (-XX:MaxDirectMemorySize): "
-              + e.getMessage(),
+          "not enough native memory to replay the log (-XX:MaxDirectMemorySize): " + e.getMessage(),
           e);
     } finally {
       if (!done) {
@@ -342,7 +341,7 @@ final class Engine implements AutoCloseable {
     core.checkOpen();
     if (from < 1 || from > core.visible() + 1) {
       throw new IllegalArgumentException(
-          "batch " + from + ", the next one is " + (core.visible() + 1));
+          "cannot tail the log from batch " + from + ", the next one is " + (core.visible() + 1));
     }
     return new LogTail(
         new WalTail(core.disk(), log, from),
@@ -466,7 +465,7 @@ final class Engine implements AutoCloseable {
         LogEnd.write(core.disk(), wal.durable());
       }
     } catch (NoSpaceException e) {
-      LOG.info("no space to note the end of the log; the last one that was noted counts");
+      LOG.info("not enough disk space to record the end of the log; keeping the previous record");
     }
   }
 

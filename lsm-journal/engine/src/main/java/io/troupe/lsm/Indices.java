@@ -26,7 +26,7 @@ final class Indices {
     int bytes = name.getBytes(UTF_8).length;
     if (bytes == 0 || bytes > MAX_NAME_BYTES) {
       throw new IllegalArgumentException(
-          "the name of an index has 1 to " + MAX_NAME_BYTES + " bytes, this one " + bytes);
+          "an index name must have 1 to " + MAX_NAME_BYTES + " bytes, but has " + bytes);
     }
     return add(new Index(name, nextId));
   }

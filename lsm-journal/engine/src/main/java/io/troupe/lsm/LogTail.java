@@ -105,7 +105,7 @@ public final class LogTail implements AutoCloseable {
       } catch (RuntimeException e) {
         if (!refused) {
           refused = true;
-          LOG.warn("who follows the log could not be told of more: {}", e.toString());
+          LOG.warn("a log tail's callback failed: {}", e.toString());
         }
         waiting.set(true); // retry on the next commit
       }

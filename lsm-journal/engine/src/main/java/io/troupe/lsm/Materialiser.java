@@ -86,7 +86,9 @@ final class Materialiser implements Materialisation {
     } catch (NoSpaceException e) {
       failure =
           new StoreException(
-              StoreException.Kind.NO_SPACE, "no room for the copy: " + e.getMessage(), e);
+              StoreException.Kind.NO_SPACE,
+              "not enough disk space for the copy: " + e.getMessage(),
+              e);
     } catch (IOException e) {
       failure =
           new StoreException(

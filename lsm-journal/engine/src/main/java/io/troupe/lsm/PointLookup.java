@@ -197,7 +197,7 @@ final class PointLookup {
         StoreException.Kind.NO_COUNTER,
         "key "
             + java.util.HexFormat.of().formatHex(key)
-            + " was added to, but its value has "
+            + " was incremented, but is not a counter: its value has "
             + valueLength
             + " bytes");
   }

@@ -115,7 +115,8 @@ final class Readers {
     }
     for (Selection.Part part : parts) {
       if (!indices.has(part.index())) {
-        throw new IllegalArgumentException("no index of this store: " + part.index());
+        throw new IllegalArgumentException(
+            "the index does not belong to this store: " + part.index());
       }
     }
     core.snapshots().pinAgain(pinned);

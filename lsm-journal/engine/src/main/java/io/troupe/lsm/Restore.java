@@ -48,7 +48,8 @@ final class Restore {
         }
         copy.finish(version, Losses.load(source));
       } catch (NoSpaceException e) {
-        throw new NoSpaceException("no room for the restored store: " + e.getMessage(), e);
+        throw new NoSpaceException(
+            "not enough disk space for the restored store: " + e.getMessage(), e);
       }
       return loaded.lastSequence();
     }
@@ -64,7 +65,8 @@ final class Restore {
     try {
       read = TableScan.scan(source, table.number(), check);
     } catch (IndexOutOfBoundsException | BufferUnderflowException e) {
-      throw new CorruptionException(name, 0, "its sections verify and make no sense: " + e);
+      throw new CorruptionException(
+          name, 0, "the table is malformed despite valid checksums: " + e);
     }
     if (!check.broken.isEmpty()) {
       throw check.broken.getFirst();

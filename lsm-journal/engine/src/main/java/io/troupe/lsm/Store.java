@@ -186,7 +186,7 @@ public final class Store implements Reader, AutoCloseable {
 
   private void checkIndex(Index index) {
     if (!engine.has(index)) {
-      throw new IllegalArgumentException("no index of this store: " + index);
+      throw new IllegalArgumentException("the index does not belong to this store: " + index);
     }
   }
 
@@ -278,7 +278,8 @@ public final class Store implements Reader, AutoCloseable {
           throw new StoreException(StoreException.Kind.FAILED, "the store failed", failure.get());
         }
         if (engine.blockedBySpace()) {
-          throw new StoreException(StoreException.Kind.NO_SPACE, "no room for the memtable");
+          throw new StoreException(
+              StoreException.Kind.NO_SPACE, "not enough disk space to flush the memtable");
         }
         interrupted |= commits.flushUpTo(wanted);
       }

@@ -159,7 +159,7 @@ final class StoreCopy implements Closeable {
       throws IOException {
     piece.clear().limit((int) Math.min(piece.capacity(), size - at));
     if (file.read(at, piece) != piece.limit()) {
-      throw new CorruptionException(name, at, "the file has become shorter");
+      throw new CorruptionException(name, at, "the file was truncated during the copy");
     }
     piece.flip();
   }

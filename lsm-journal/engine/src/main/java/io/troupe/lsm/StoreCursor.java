@@ -98,7 +98,7 @@ final class StoreCursor implements Cursor {
     } catch (StoreException e) {
       throw broken(e);
     } catch (RuntimeException | Error e) {
-      broken(new StoreException(StoreException.Kind.FAILED, "the cursor broke off: " + e, e));
+      broken(new StoreException(StoreException.Kind.FAILED, "the cursor failed: " + e, e));
       throw e;
     }
   }

@@ -68,7 +68,7 @@ public record StoreOptions(
   public StoreOptions {
     if (walSegmentBytes < MIN_SEGMENT_BYTES) {
       throw new IllegalArgumentException(
-          "walSegmentBytes is " + walSegmentBytes + ", at least " + MIN_SEGMENT_BYTES);
+          "walSegmentBytes is " + walSegmentBytes + ", must be at least " + MIN_SEGMENT_BYTES);
     }
     if (memtableBytes < 1
         || commitQueueBytes < 1
@@ -82,10 +82,11 @@ public record StoreOptions(
     }
     if (compactionThreads < 1) {
       throw new IllegalArgumentException(
-          "compactionThreads is " + compactionThreads + ", at least 1");
+          "compactionThreads is " + compactionThreads + ", must be at least 1");
     }
     if (maxOpenTables < 1) {
-      throw new IllegalArgumentException("maxOpenTables is " + maxOpenTables + ", at least 1");
+      throw new IllegalArgumentException(
+          "maxOpenTables is " + maxOpenTables + ", must be at least 1");
     }
     if (blockBytes < MIN_BLOCK_BYTES || blockBytes > MAX_BLOCK_BYTES) {
       throw new IllegalArgumentException(
@@ -97,7 +98,7 @@ public record StoreOptions(
               + MAX_BLOCK_BYTES);
     }
     if (compression.isEmpty()) {
-      throw new IllegalArgumentException("no level has a compression");
+      throw new IllegalArgumentException("compression must not be empty");
     }
     compression = List.copyOf(compression);
   }

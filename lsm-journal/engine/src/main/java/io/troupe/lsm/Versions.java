@@ -59,7 +59,7 @@ final class Versions implements Closeable {
       manifest.close();
       manifest = fresh;
     } catch (NoSpaceException e) {
-      LOG.info("manifest kept long: no space for a new one");
+      LOG.info("not enough disk space to rewrite the manifest; keeping the current one");
     }
   }
 

@@ -62,7 +62,7 @@ public final class WriteBatch {
   public WriteBatch put(Index index, byte[] key, byte[] value) {
     if (value.length > MAX_VALUE_BYTES) {
       throw new IllegalArgumentException(
-          "value of " + value.length + " bytes, at most " + MAX_VALUE_BYTES);
+          "value of " + value.length + " bytes exceeds the limit of " + MAX_VALUE_BYTES);
     }
     add(index, Kind.PUT, checked(key), value);
     grows = true;
@@ -159,7 +159,7 @@ public final class WriteBatch {
    */
   public WriteBatch expect(Index index, byte[] key, long sequence) {
     if (sequence < 0) {
-      throw new IllegalArgumentException("sequence number " + sequence + ", at least 0");
+      throw new IllegalArgumentException("sequence number " + sequence + ", must be at least 0");
     }
     expectations.add(new Expectation(index, checked(key).clone(), sequence));
     expectedBytes += Operations.OVERHEAD_BYTES + key.length; // queued, though not logged
@@ -273,7 +273,8 @@ public final class WriteBatch {
   private void add(Index index, byte kind, byte[] key, byte[] value) {
     long needed = (long) encodedBytes + Operations.OVERHEAD_BYTES + key.length + value.length;
     if (needed > MAX_BYTES) {
-      throw new IllegalArgumentException("batch of " + needed + " bytes, at most " + MAX_BYTES);
+      throw new IllegalArgumentException(
+          "batch of " + needed + " bytes exceeds the limit of " + MAX_BYTES);
     }
     if (needed > encoded.length) {
       encoded =

@@ -43,7 +43,7 @@ class FullDiskTest {
                       .isInstanceOfSatisfying(
                           StoreException.class,
                           told -> assertThat(told.kind()).isEqualTo(StoreException.Kind.NO_SPACE))
-                      .hasMessageContaining("no room for the copy"));
+                      .hasMessageContaining("not enough disk space for the copy"));
 
       assertThat(failed).isGreaterThan(BATCHES * VALUE_BYTES / STEP_BYTES);
       assertThat(engine.failure()).isEmpty();
@@ -60,7 +60,7 @@ class FullDiskTest {
             e ->
                 assertThat(e)
                     .isInstanceOf(NoSpaceException.class)
-                    .hasMessageContaining("no room for the restored store"));
+                    .hasMessageContaining("not enough disk space for the restored store"));
 
     assertThat(failed).isGreaterThan(BATCHES * VALUE_BYTES / STEP_BYTES);
   }
@@ -95,7 +95,7 @@ class FullDiskTest {
       try (Snapshot snapshot = engine.snapshot()) {
         assertThatThrownBy(() -> materialise(snapshot, target))
             .isInstanceOf(StoreException.class)
-            .hasMessageContaining("no room");
+            .hasMessageContaining("not enough disk space");
       }
 
       assertThat(disk.freeBytes()).isEqualTo(free);

@@ -154,7 +154,7 @@ class RetainedLogTest {
             .isInstanceOfSatisfying(
                 StoreException.class,
                 e -> assertThat(e.kind()).isEqualTo(StoreException.Kind.CORRUPT))
-            .hasMessageContaining("expected is " + last.first());
+            .hasMessageContaining("expected " + last.first());
         assertThat(tail.position()).isEqualTo(last.first());
       }
     }

@@ -82,7 +82,7 @@ public final class Coordinator {
     if (underWay >= MAX_UNDER_WAY) {
       answer.accept(
           Result.failed(
-              Errno.EAGAIN, MAX_UNDER_WAY + " changes of several partitions are under way"));
+              Errno.EAGAIN, MAX_UNDER_WAY + " cross-partition transactions are in progress"));
       return;
     }
     underWay++;
@@ -120,7 +120,7 @@ public final class Coordinator {
       return Result.ok(decision.get().keeps(ticket));
     }
     return undecided.containsKey(id)
-        ? Result.failed(Errno.EAGAIN, "transaction " + id + " is open")
+        ? Result.failed(Errno.EAGAIN, "transaction " + id + " is undecided")
         : Result.ok(false);
   }
 

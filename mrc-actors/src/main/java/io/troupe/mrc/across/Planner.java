@@ -115,7 +115,8 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
 
   private void rename(Task.Rename t, Consumer<Result<Plan>> answer) {
     if (t.mode().leavesWhiteout()) {
-      answer.accept(Result.failed(Errno.EXDEV, "a whiteout is left within one partition alone"));
+      answer.accept(
+          Result.failed(Errno.EXDEV, "RENAME_WHITEOUT is not supported across partitions"));
       return;
     }
     long inode = local.records().target(t.parent(), t.name());

@@ -111,7 +111,7 @@ final class Transaction {
         author(),
         n -> {
           if (!isWanted()) {
-            return Result.failed(Errno.EAGAIN, "nobody waits for " + task);
+            return Result.failed(Errno.EAGAIN, "the client has stopped waiting for " + task);
           }
           remembered = isAskedAgain();
           return attempt.isPresent()
@@ -237,7 +237,8 @@ final class Transaction {
   private void again() {
     if (!isWanted()) {
       answer(
-          Result.failed(Errno.EAGAIN, "partition " + local.partition() + " is still at " + task));
+          Result.failed(
+              Errno.EAGAIN, "partition " + local.partition() + " has not yet completed " + task));
     } else {
       long pause = 1L + Math.floorMod(local.random(), MAX_PAUSE_MILLIS);
       local.later(Duration.ofMillis(pause), this::begin);

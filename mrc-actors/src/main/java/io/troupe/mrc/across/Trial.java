@@ -130,7 +130,7 @@ final class Trial {
   /** Aborts if the deadline has passed or no client is waiting. Call periodically. */
   void look() {
     if (!bound && (local.millis() > until || !wanted.getAsBoolean())) {
-      drop(Errno.ETIMEDOUT, "transaction " + id + " has waited for too long");
+      drop(Errno.ETIMEDOUT, "transaction " + id + " timed out");
     }
   }
 
@@ -198,7 +198,7 @@ final class Trial {
     if (id.compareTo(other) < 0) {
       again(next);
     } else {
-      drop(Errno.ESTALE, "an older transaction goes first");
+      drop(Errno.ESTALE, "an older transaction holds a conflicting lock");
     }
   }
 
@@ -226,11 +226,11 @@ final class Trial {
   private void climb(int way, long at, int steps) {
     long without = plan.ways().get(way).without();
     if (at == without) {
-      drop(Errno.EINVAL, "directory " + without + " would be below itself");
+      drop(Errno.EINVAL, "directory " + without + " would become its own descendant");
     } else if (at == FileId.ROOT_INODE) {
       climb(way + 1);
     } else if (steps == 0) {
-      drop(Errno.ESTALE, "the way to the root does not end");
+      drop(Errno.ESTALE, "the cycle check did not reach the root");
     } else {
       peers.climb(
           id,
@@ -271,7 +271,7 @@ final class Trial {
           bound = n.isDecided(id);
           look();
           if (over) {
-            return Result.failed(Errno.ESTALE, "nobody waits for transaction " + id);
+            return Result.failed(Errno.ESTALE, "aborted transaction " + id);
           }
           Result<Decided> decided = n.decide(id, operation, last, decision, value);
           bound = decided instanceof Result.Ok<Decided>(Decided.Now now);
@@ -287,7 +287,7 @@ final class Trial {
               end.decided(now.answer(), decision);
             }
             case Result.Ok<Decided>(Decided.Before before) -> {
-              drop(Errno.ESTALE, "another attempt was carried out");
+              drop(Errno.ESTALE, "another attempt has applied the change");
             }
             case Result.Ok<Decided>(Decided.Held held) -> waitFor(held.by(), this::decide);
             // The decision may be durable. The retry finds out, and nothing else may happen before.
@@ -303,7 +303,7 @@ final class Trial {
         n -> {
           look();
           if (over) {
-            return Result.failed(Errno.ESTALE, "nobody waits for transaction " + id);
+            return Result.failed(Errno.ESTALE, "aborted transaction " + id);
           }
           Result<Vote> seen = n.confirm(id, plan.last());
           if (seen instanceof Result.Ok<Vote>(Vote.Ready ready)) {

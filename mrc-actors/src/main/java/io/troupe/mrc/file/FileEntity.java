@@ -299,7 +299,7 @@ public final class FileEntity {
                       .thenApply(
                           result -> {
                             answer.accept(result);
-                            return Result.failed(Errno.EAGAIN, "nobody opens it");
+                            return Result.failed(Errno.EAGAIN, "this step opens no file");
                           }),
               context.getSystem().ignoreRef()));
     }

@@ -42,7 +42,8 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
                         status ->
                             status instanceof Result.Ok<MoveStatus>(MoveStatus m) && m.moved()
                                 ? note(viewOf(found), from, m.to().orElseThrow())
-                                : failed(Errno.EAGAIN, "OSD " + from + " has not moved it")));
+                                : failed(
+                                    Errno.EAGAIN, "OSD " + from + " has not migrated the file")));
   }
 
   /** Returns the location version, which is arbitrary for a deleted file. */
@@ -58,7 +59,9 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
             .askReplica(osd, file.file(), r -> new ReplicaCommand.Move(to, r), file.timeout());
     return answer
         .exceptionally(
-            e -> Result.failed(Errno.EAGAIN, "OSD " + osd + " of " + file.file() + " is away"))
+            e ->
+                Result.failed(
+                    Errno.EAGAIN, "OSD " + osd + " of " + file.file() + " is unreachable"))
         .thenApply(Truncation::orLater);
   }
 
@@ -118,7 +121,7 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
     DirectoryView view = registry.view();
     List<OsdId> osds = xlocs.first().osds();
     if (osds.stream().anyMatch(o -> o.isSet() && view.set(o.set()).isEmpty())) {
-      return failed(Errno.EAGAIN, "the DIR has not told yet of where the file is");
+      return failed(Errno.EAGAIN, "this MRC does not know the file's replica set yet");
     }
     List<OsdId> left = osds.stream().filter(o -> !goal.isReached(view, o)).toList();
     int there = osds.size() - left.size();
@@ -188,13 +191,13 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
             .filter(c -> !now.osds().contains(c.osd()))
             .toList();
     if (all.isEmpty()) {
-      return failed(Errno.EAGAIN, "no other OSD is there that could take it");
+      return failed(Errno.EAGAIN, "no other OSD is available for the file");
     }
     List<Candidate> others =
         all.stream().filter(c -> c.freeBytes() > room && !refused.containsKey(c.osd())).toList();
     if (others.isEmpty() && refused.isEmpty()) {
       return failed(
-          Errno.ENOSPC, "no other OSD has room for the %d MiB of it".formatted(room >> 20));
+          Errno.ENOSPC, "no other OSD has %d MiB free for the file".formatted(room >> 20));
     }
     if (others.isEmpty() && !refused.isEmpty()) {
       return refused.values().stream()
@@ -205,7 +208,7 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
               () ->
                   failed(
                       Errno.EBUSY,
-                      "programs have the file open since it was at the OSDs that it could move"
+                      "clients still have the file open on every OSD that it could migrate"
                           + " to"));
     }
     StripingPolicy one = new StripingPolicy(now.striping().objectSizeBytes(), 1);

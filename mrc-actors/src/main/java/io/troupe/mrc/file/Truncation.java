@@ -182,7 +182,9 @@ record Truncation(FileId file, Peers peers, Duration timeout) {
         answers.add(
             answer
                 .exceptionally(
-                    e -> Result.failed(Errno.EAGAIN, "OSD " + osd + " of " + file + " is away"))
+                    e ->
+                        Result.failed(
+                            Errno.EAGAIN, "OSD " + osd + " of " + file + " is unreachable"))
                 .thenApply(Truncation::orLater)
                 .toCompletableFuture());
       }

@@ -23,7 +23,7 @@ record AttributeUpdates(TreeChange tree, FileTime now) {
         && !(a.isDirectory() && isPossible(change.newFileReplicas()))) {
       return Result.failed(
           Errno.EINVAL,
-          "a directory can say that new files have 1 to 7 replicas, inode %d not %d"
+          "inode %d: cannot set %d replicas for new files (1 to 7, directories only)"
               .formatted(inode, change.newFileReplicas()));
     }
     Attributes next = AttributeRules.changed(a, change, now);

@@ -90,7 +90,7 @@ record Creation(
       return Result.failed(Errno.EINVAL, "no file type in mode " + mode);
     }
     if (type == FileType.DIRECTORY || type == FileType.SYMLINK) {
-      return Result.failed(Errno.EINVAL, "mknod makes no " + type);
+      return Result.failed(Errno.EINVAL, "mknod cannot create a " + type);
     }
     if (name.equals(Name.NONE)) {
       // an unnamed file must be open, and mknod does not open it
@@ -184,7 +184,7 @@ record Creation(
     } else if (tree.enter(parent, name, inode)) {
       tree.put(directory.touched(isDirectory ? 1 : 0, now));
     } else {
-      return Result.failed(Errno.ENOSPC, "too many names of one hash in directory " + parent);
+      return Result.failed(Errno.ENOSPC, "too many name hash collisions in directory " + parent);
     }
     tree.put(made);
     acl.flatMap(Acl.Made::acl).ifPresent(a -> tree.putXattr(inode, Acl.ACCESS, a.encode()));
@@ -309,7 +309,7 @@ record Creation(
       return RenameRules.betweenTrees();
     }
     if (!tree.enter(newParent, newName, inode)) {
-      return Result.failed(Errno.ENOSPC, "too many names of one hash");
+      return Result.failed(Errno.ENOSPC, "too many name hash collisions");
     }
     InodeRecord linked = addLink(tree, r, newParent, directory.attributes().trees(), now);
     tree.put(directory.touched(0, now));

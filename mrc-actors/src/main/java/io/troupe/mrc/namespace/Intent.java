@@ -75,7 +75,7 @@ record Intent(long ticket, long made, List<Share> shares) {
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("intent has format " + format);
+      throw new IllegalStateException("prepare record has format " + format);
     }
     long ticket = in.getLong();
     long made = in.getLong();
@@ -117,7 +117,7 @@ record Intent(long ticket, long made, List<Share> shares) {
       case UNLINK -> new Share.Unlink(in.getLong());
       case REMOVE_DIRECTORY -> new Share.RemoveDirectory(in.getLong());
       case MOVE -> new Share.Move(in.getLong(), in.getLong());
-      default -> throw new IllegalStateException("intent has a share of kind " + kind);
+      default -> throw new IllegalStateException("prepare record has unknown operation " + kind);
     };
   }
 

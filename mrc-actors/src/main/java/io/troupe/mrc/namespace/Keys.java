@@ -133,6 +133,6 @@ final class Keys {
         return Arrays.copyOf(next, i + 1);
       }
     }
-    throw new IllegalArgumentException("nothing follows a prefix of ones");
+    throw new IllegalArgumentException("an all-ones prefix has no successor");
   }
 }

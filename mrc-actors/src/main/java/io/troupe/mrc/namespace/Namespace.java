@@ -404,7 +404,7 @@ public final class Namespace {
 
   /** Returns the error for an item that a cross-partition transaction has locked. */
   static <T> Result<T> held(String what) {
-    return Result.failed(Errno.EBUSY, what + " is being changed together with another partition");
+    return Result.failed(Errno.EBUSY, what + " is locked by a cross-partition transaction");
   }
 
   static <T> Result<T> failure(Result<?> r) {

@@ -286,7 +286,7 @@ public final class NamespaceChange {
       };
     }
     if (last.isPresent() && last.get().number() > id.number()) {
-      return Result.failed(Errno.EIO, "its client has given this attempt up");
+      return Result.failed(Errno.EIO, "a later request has superseded this attempt");
     }
     long before = tree.changedBytes();
     Result<T> result = change.apply(this);

@@ -62,6 +62,6 @@ public record Outcome(long number, long atSecond, Result<Value> answer) {
         atSecond,
         errno == 0
             ? Result.ok(answered)
-            : Result.failed(Errno.ofCode(errno), "an earlier attempt was answered so"));
+            : Result.failed(Errno.ofCode(errno), "an earlier attempt failed with this error"));
   }
 }

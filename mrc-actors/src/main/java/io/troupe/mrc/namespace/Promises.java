@@ -231,7 +231,7 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
     if (there.isEmpty()) {
       boolean entered = tree.enter(e.directory(), e.name(), e.to());
       if (!entered) {
-        throw new IllegalStateException("no room for " + e + ", which was promised");
+        throw new IllegalStateException("no hash slot for " + e + ", which was prepared");
       }
     } else if (e.to() == 0) {
       tree.remove(e.directory(), there.get());

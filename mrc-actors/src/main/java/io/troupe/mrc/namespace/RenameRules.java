@@ -35,6 +35,6 @@ public final class RenameRules {
    */
   public static <T> Result<T> betweenTrees() {
     return Result.failed(
-        Errno.EXDEV, "one of the two lies in a directory with a quota or a key of its own");
+        Errno.EXDEV, "cannot rename or link into or out of a directory with its own quota or key");
   }
 }

@@ -67,7 +67,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
   private Result<Done> move(
       long parent, Removal.Found from, long newParent, Name newName, RenameMode mode) {
     if (!tree.enter(newParent, newName, from.inode().attributes().inode())) {
-      return Result.failed(Errno.ENOSPC, "too many names of one hash");
+      return Result.failed(Errno.ENOSPC, "too many name hash collisions");
     }
     leave(parent, from, mode);
     arrive(parent, newParent, from.inode(), 0);

@@ -70,6 +70,6 @@ public final class Replay<T> {
         .orElse(
             Result.failed(
                 Errno.ENOENT,
-                "the change was carried out, and inode " + value.inode() + " removed since"));
+                "the change was applied, but inode " + value.inode() + " has since been removed"));
   }
 }

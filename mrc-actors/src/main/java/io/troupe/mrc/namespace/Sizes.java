@@ -26,7 +26,7 @@ record Sizes(TreeChange tree, FileTime now) {
     Attributes a = r.attributes();
     Attributes plain = clearPrivileges ? AttributeRules.withoutPrivileges(a) : a;
     if (epoch != a.truncateEpoch() && r.pendingCut().isPresent()) {
-      return Result.failed(Errno.EAGAIN, "an OSD has still to cut what was written then");
+      return Result.failed(Errno.EAGAIN, "a truncate is still pending on an OSD");
     }
     if (epoch > a.truncateEpoch()) {
       // The records were rolled back, and the client must learn that this size is not stored.
@@ -94,7 +94,7 @@ record Sizes(TreeChange tree, FileTime now) {
     }
     Optional<XLocSet> before = r.xlocs().filter(x -> x.has(from));
     if (before.isPresent() && before.get().version() != view) {
-      return Result.failed(Errno.EAGAIN, "inode " + inode + " has moved meanwhile");
+      return Result.failed(Errno.EAGAIN, "inode " + inode + " was migrated concurrently");
     }
     before.ifPresent(x -> tree.putUnseen(r.locatedAt(x.moved(from, to))));
     return Namespace.done();

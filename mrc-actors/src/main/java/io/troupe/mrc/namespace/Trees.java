@@ -17,7 +17,7 @@ record Trees(TreeChange tree) {
   /** See {@link VolumeCommand.Enclose}. */
   Result<Integer> enclose(long top, long parent, List<Long> inodes) {
     if (inodes.size() > VolumeCommand.MAX_ENCLOSED) {
-      return Result.failed(Errno.EINVAL, inodes.size() + " inodes at a time");
+      return Result.failed(Errno.EINVAL, inodes.size() + " inodes are too many for one request");
     }
     List<InodeRecord> found =
         inodes.stream().distinct().flatMap(inode -> tree.inode(inode).stream()).toList();
@@ -32,9 +32,7 @@ record Trees(TreeChange tree) {
     if (outside.stream().anyMatch(r -> r.attributes().trees().size() >= Attributes.MAX_TREES)) {
       return Result.failed(
           Errno.E2BIG,
-          "at most "
-              + Attributes.MAX_TREES
-              + " directories with a quota or a key lie within each other");
+          "at most " + Attributes.MAX_TREES + " directories with a quota or a key can be nested");
     }
     for (InodeRecord r : outside) {
       Attributes a = r.attributes();

@@ -72,7 +72,7 @@ record VolumeLife(TreeChange tree, FileTime now) {
   Result<Done> retire() {
     Optional<Head> head = tree.head();
     if (head.isEmpty() || tree.inode(FileId.ROOT_INODE).isEmpty()) {
-      return Result.failed(Errno.ENOENT, "no volume begins in partition " + tree.partition);
+      return Result.failed(Errno.ENOENT, "no root directory in partition " + tree.partition);
     }
     if (head.get().removing()) {
       return Namespace.done();

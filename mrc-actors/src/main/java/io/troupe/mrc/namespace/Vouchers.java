@@ -81,7 +81,7 @@ public final class Vouchers {
     return replace(file, writer, reach)
         ? Result.ok(new Voucher(file.truncateEpoch(), Math.max(reach, file.sizeBytes())))
         : Result.failed(
-            Errno.EAGAIN, "a later message of its writer has come, or too many write to the file");
+            Errno.EAGAIN, "the voucher request is outdated, or the file has too many writers");
   }
 
   /** Records a voucher that a mount has drawn from its allowance. */

@@ -33,10 +33,10 @@ record Xattrs(TreeChange tree, FileTime now) {
       return Namespace.failure(found);
     }
     if (!Namespace.isXattrName(name)) {
-      return Result.failed(Errno.ERANGE, "an attribute's name has 1 to 255 bytes");
+      return Result.failed(Errno.ERANGE, "an attribute's name must have 1 to 255 bytes");
     }
     if (value.length > MAX_XATTR_BYTES) {
-      return Result.failed(Errno.E2BIG, "an attribute's value has at most 64 KiB");
+      return Result.failed(Errno.E2BIG, "an attribute's value is limited to 64 KiB");
     }
     if (Acl.isName(name)) {
       return setAcl(r, name, value);
@@ -69,7 +69,7 @@ record Xattrs(TreeChange tree, FileTime now) {
     Attributes a = r.attributes();
     Optional<Acl> acl = Acl.decode(value);
     if (acl.isEmpty()) {
-      return Result.failed(Errno.EINVAL, "no access control list, see acl(5)");
+      return Result.failed(Errno.EINVAL, "invalid access control list, see acl(5)");
     }
     if (FileType.ofMode(a.mode()) == FileType.SYMLINK) {
       return Result.failed(Errno.EOPNOTSUPP, "a symbolic link has no access control list");
@@ -78,7 +78,7 @@ record Xattrs(TreeChange tree, FileTime now) {
     if (name.equals(Acl.DEFAULT)) {
       return a.isDirectory()
           ? put(r, name, old, value)
-          : Result.failed(Errno.EACCES, "a directory alone has a default");
+          : Result.failed(Errno.EACCES, "only a directory can have a default ACL");
     }
     Acl.Made made = acl.get().made(a.mode());
     InodeRecord changed = r.with(a.withMode(made.mode()));

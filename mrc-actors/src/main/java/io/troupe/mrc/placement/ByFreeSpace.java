@@ -32,7 +32,7 @@ public final class ByFreeSpace implements PlacementPolicy {
     int width = striping.width();
     if (candidates.size() < width) {
       return Result.failed(
-          Errno.EAGAIN, "a file needs " + width + " OSDs, online are " + candidates.size());
+          Errno.EAGAIN, "a file needs " + width + " OSDs; online: " + candidates.size());
     }
     int busiest =
         candidates.stream()
@@ -49,7 +49,7 @@ public final class ByFreeSpace implements PlacementPolicy {
             .map(Candidate::osd)
             .toList();
     if (chosen.size() < width) {
-      return Result.failed(Errno.ENOSPC, "fewer than " + width + " OSDs have room");
+      return Result.failed(Errno.ENOSPC, "fewer than " + width + " OSDs have free space");
     }
     return Result.ok(new XLocSet(1, List.of(new ReplicaLocation(striping, chosen))));
   }

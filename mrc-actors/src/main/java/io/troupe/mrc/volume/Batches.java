@@ -204,7 +204,7 @@ final class Batches {
   }
 
   private String standsStill() {
-    return "the disk of partition " + partition + " stands still";
+    return "the disk of partition " + partition + " is not responding";
   }
 
   /**

@@ -30,7 +30,7 @@ public record Copies(Entities entities, Registry registry, Duration maxAge, Dura
     if (node.isPresent()) {
       entities.tell(node.get(), partition, asked(partition, read));
     } else {
-      read.refuse(Errno.EAGAIN, "no node that keeps partition " + partition + " is online");
+      read.refuse(Errno.EAGAIN, "no replica of partition " + partition + " is online");
     }
   }
 

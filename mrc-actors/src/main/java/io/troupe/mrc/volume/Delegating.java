@@ -137,7 +137,7 @@ final class Delegating implements Grants.Port {
                 noted -> {
                   if (noted instanceof Result.Ok<Done>
                       && !grants.noted(c.holder(), term.number())) {
-                    c.refuse(Errno.EAGAIN, "the term has ended before it began");
+                    c.refuse(Errno.EAGAIN, "the delegation lease ended before it was recorded");
                   } else {
                     c.replyTo().tell(noted.map(done -> term));
                   }

@@ -85,7 +85,7 @@ final class HandOvers {
 
   void reserve(VolumeCommand.Reserve c) {
     if (quotas.areOn() && !c.usesAllowances()) {
-      c.refuse(Errno.EOPNOTSUPP, "the volume has quotas, which this client does not know yet");
+      c.refuse(Errno.EOPNOTSUPP, "the volume has quotas, which this client does not support");
       return;
     }
     QueuedChange<Reserved> change = QueuedChange.growing(n -> reserve(c, n), c.replyTo()::tell);
@@ -95,7 +95,7 @@ final class HandOvers {
 
   private Result<Reserved> reserve(VolumeCommand.Reserve c, NamespaceChange n) {
     if (!areWelcome()) {
-      return Result.failed(Errno.ENOSPC, "too much is open");
+      return Result.failed(Errno.ENOSPC, "the MRC has too many open files or a full disk");
     }
     return c.grant().isEmpty() ? n.reserve(RESERVED) : n.reserve(RESERVED, c.grant(), c.previous());
   }

@@ -200,7 +200,8 @@ final class Lending implements Batches.Lender {
   // ---- in the first partition
 
   void lend(VolumeCommand.Borrow c) {
-    Consumer<Lent.Verdict> failed = verdict -> c.refuse(Errno.EAGAIN, "the loan is not noted");
+    Consumer<Lent.Verdict> failed =
+        verdict -> c.refuse(Errno.EAGAIN, "the quota transfer could not be committed");
     Consumer<Lent.Verdict> afterAll =
         otherwise ->
             commit(

@@ -152,8 +152,7 @@ final class LockClaims {
     } else if (mayBeLocked(inode)
         && (!isLocked(inode) || (isDurable(session) && hasClaim(inode, session)))) {
       answer.accept(
-          Result.failed(
-              Errno.EAGAIN, "another client may still tell that it has locks of file " + inode));
+          Result.failed(Errno.EAGAIN, "another client may still report locks on file " + inode));
     } else if (openCounts.opens(inode, session) == 0) {
       answer.accept(notOpen(inode));
     } else if (sessions.revokeOverdue(inode, otherClaimants(inode, session))) {
@@ -203,7 +202,7 @@ final class LockClaims {
       return notOpen(inode);
     }
     if (shared.has(inode) || isBlocked(inode, c.session())) {
-      return Result.failed(Errno.ENOLCK, "another client has locks of file " + inode);
+      return Result.failed(Errno.ENOLCK, "another client holds locks on file " + inode);
     }
     addClaim(inode, c.session(), c.shares());
     openCounts.locksTold(c.session(), c.number());
@@ -213,7 +212,7 @@ final class LockClaims {
   private <T> Result<T> notOpen(long inode) {
     return entityMayKnow.test(inode)
         ? Result.failed(Errno.ENOLCK, "too many files are open to lock file " + inode)
-        : Result.failed(Errno.EAGAIN, "the client has not told yet that it has it open");
+        : Result.failed(Errno.EAGAIN, "the client has not yet reported the file as open");
   }
 
   // ---- files that several clients lock
@@ -227,7 +226,7 @@ final class LockClaims {
         ? Optional.empty()
         : Optional.of(
             Result.failed(
-                Errno.ENOLCK, "a client of an earlier version has locks of file " + inode));
+                Errno.ENOLCK, "a client of an earlier version holds locks on file " + inode));
   }
 
   /** Revokes the locks of overdue sessions that conflict with the wanted ones, or may do so. */

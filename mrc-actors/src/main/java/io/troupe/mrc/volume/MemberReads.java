@@ -133,7 +133,7 @@ public final class MemberReads extends BehaviorInterceptor<VolumeCommand, Volume
     try (Snapshot now = store.snapshot()) {
       OptionalLong here = position.apply(now);
       if (here.isEmpty()) {
-        relaxed.refuse(Errno.EAGAIN, "this node gets the records of partition " + partition);
+        relaxed.refuse(Errno.EAGAIN, "this node is still receiving partition " + partition);
         return;
       }
       freshness.reached(here.getAsLong());
@@ -145,7 +145,7 @@ public final class MemberReads extends BehaviorInterceptor<VolumeCommand, Volume
       if (isNew || relaxed.maxAge().equals(VolumeCommand.Relaxed.ANY_AGE)) {
         answer(relaxed, new Namespace(partition, records.at(now)));
       } else {
-        relaxed.refuse(Errno.EAGAIN, "partition " + partition + " may be older here");
+        relaxed.refuse(Errno.EAGAIN, "partition " + partition + " may be stale on this node");
       }
       if (!newest && (!isNew || at - askedAt >= ASK.toNanos())) {
         askMaster(context);

@@ -238,7 +238,7 @@ final class Neighbours implements LocalPartition {
     long oldest = clock.millis() - Early.KEPT.toMillis();
     for (Held h : waited) {
       if (h.asked() < oldest) {
-        h.command().refuse(Errno.EAGAIN, "another partition of the volume does not get on");
+        h.command().refuse(Errno.EAGAIN, "timed out waiting for a cross-partition transaction");
       } else {
         replayed = Optional.of(h.asked());
         h.again().run();

@@ -43,7 +43,7 @@ final class Opens implements Batches.Openers {
   /** The delay after a release was refused because too many changes are queued. */
   private static final Duration RETRY = Duration.ofMillis(100);
 
-  static final String NOBODY_WAITS = "its client has given up";
+  static final String NOBODY_WAITS = "the request's deadline has passed";
 
   private final PartitionId partition;
   private final VolumeSettings settings;
@@ -158,7 +158,7 @@ final class Opens implements Batches.Openers {
         heldOpens.add(
             attempt.<VolumeCommand.Asked>map(a -> new VolumeCommand.Once(a, c)).orElse(c));
       } else {
-        c.replyTo().tell(Result.failed(Errno.EAGAIN, "too many wait for file " + c.inode()));
+        c.replyTo().tell(Result.failed(Errno.EAGAIN, "too many opens wait for file " + c.inode()));
       }
       return;
     }
@@ -245,7 +245,7 @@ final class Opens implements Batches.Openers {
   }
 
   private Result.Failed<Done> begunAnew() {
-    return new Result.Failed<>(Errno.ESTALE, "partition " + partition + " has begun anew");
+    return new Result.Failed<>(Errno.ESTALE, "partition " + partition + " has restarted");
   }
 
   private void close(long inode, ActorRef<SessionEvent> session) {
@@ -531,7 +531,7 @@ final class Opens implements Batches.Openers {
     long inode = open.inode();
     if (releasing.contains(inode)) {
       return CompletableFuture.completedFuture(
-          Result.failed(Errno.EAGAIN, "file " + inode + " is about to go"));
+          Result.failed(Errno.EAGAIN, "file " + inode + " is being deleted"));
     }
     if (namespace.describe(inode) instanceof Result.Ok<FileDescription>(FileDescription d)
         && d.xlocs().isPresent()) {

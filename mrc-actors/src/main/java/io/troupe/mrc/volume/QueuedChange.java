@@ -195,7 +195,7 @@ final class QueuedChange<T> {
     }
     return applied.getFirst() instanceof Result.Failed<T> refused
         ? refused
-        : Result.failed(Errno.EAGAIN, "the change may be lost");
+        : Result.failed(Errno.EAGAIN, "the outcome of the change is unknown");
   }
 
   boolean reclaims() {

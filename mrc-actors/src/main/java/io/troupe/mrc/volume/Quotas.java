@@ -81,7 +81,7 @@ final class Quotas {
 
   void set(VolumeCommand.SetQuota c) {
     if (c.limit().bytes() < 0 || c.limit().files() < 0) {
-      c.refuse(Errno.EINVAL, "a limit is not negative");
+      c.refuse(Errno.EINVAL, "a quota limit must not be negative");
       return;
     }
     changes.accept(

@@ -49,8 +49,9 @@ final class Reads {
                           .filter(r -> r instanceof Result.Ok<Attributes>)
                           .map(Result::orThrow)
                           .toList()));
-      case VolumeCommand.Lookup c -> throw new IllegalArgumentException("a name: " + c);
-      case VolumeCommand.ReadDirectory c -> throw new IllegalArgumentException("names: " + c);
+      case VolumeCommand.Lookup c -> throw new IllegalArgumentException("unexpected lookup: " + c);
+      case VolumeCommand.ReadDirectory c ->
+          throw new IllegalArgumentException("unexpected listing: " + c);
     }
   }
 }

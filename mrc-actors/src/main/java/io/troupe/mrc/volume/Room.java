@@ -13,7 +13,7 @@ enum Room {
   /** Returns the error for a change that needs space: EAGAIN or ENOSPC. */
   <T> Result<T> refusal() {
     return this == SOON
-        ? Result.failed(Errno.EAGAIN, "an MRC that has room takes the partition over")
+        ? Result.failed(Errno.EAGAIN, "an MRC with free space is taking over the partition")
         : Result.failed(Errno.ENOSPC, "the MRC's disk is full");
   }
 }

@@ -301,7 +301,7 @@ final class ServedPartition {
     switch (command) {
       case VolumeCommand.Read c -> read(0, c, command);
       case VolumeCommand.Held c when delegating.grants().isBehind(c.holder()) ->
-          c.refuse(Errno.EAGAIN, "partition " + partition + " has begun anew");
+          c.refuse(Errno.EAGAIN, "partition " + partition + " has restarted");
       case VolumeCommand.Held c -> read(c.holder(), c.read(), command);
       case VolumeCommand.RenewTerm c -> delegating.renew(c);
       case VolumeCommand.EndTerm c -> delegating.end(c);
@@ -330,7 +330,7 @@ final class ServedPartition {
       case VolumeCommand.Collect c -> lending.giveBack(c);
       case VolumeCommand.Audit c -> oversight.add(c.entry(), c.replyTo()::tell);
       case VolumeCommand.OfMember c ->
-          c.refuse(Errno.EOPNOTSUPP, "no other node keeps " + partition);
+          c.refuse(Errno.EOPNOTSUPP, "there are no other replicas of " + partition);
 
       case VolumeCommand.OpenFile c -> open(c, Optional.empty(), command);
       case VolumeCommand.OpenFiles c -> openAll(c, Optional.empty());
@@ -353,7 +353,7 @@ final class ServedPartition {
           change(operation(c, Optional.empty()).synced());
       case VolumeCommand.Once(Attempt attempt, VolumeCommand.Repeatable c)
           when attempt.isForOther(incarnation) ->
-          c.refuse(Errno.EAGAIN, "partition " + partition + " has begun anew");
+          c.refuse(Errno.EAGAIN, "partition " + partition + " has restarted");
       case VolumeCommand.Once(Attempt attempt, VolumeCommand.Repeatable c)
           when attempt.isOver(clock.instant()) ->
           c.refuse(Errno.EAGAIN, Opens.NOBODY_WAITS);
@@ -393,10 +393,11 @@ final class ServedPartition {
                     opens.mayGo(c.inode())
                         ? n.releaseOrphan(c.inode())
                         : Result.failed(
-                            Errno.EAGAIN, "a client has file " + c.inode() + " open, or may have"),
+                            Errno.EAGAIN, "a client may have file " + c.inode() + " open"),
                 c.replyTo()::tell));
       }
-      case VolumeCommand.Destroy c -> throw new IllegalArgumentException("the entity's: " + c);
+      case VolumeCommand.Destroy c ->
+          throw new IllegalArgumentException("must be handled by the entity: " + c);
     }
   }
 
@@ -496,7 +497,7 @@ final class ServedPartition {
                 return SizeRecovery.refusal(c.inode());
               }
               return c.repeats()
-                  ? Result.failed(Errno.EAGAIN, "it was not begun before")
+                  ? Result.failed(Errno.EAGAIN, "no earlier attempt has started the truncate")
                   : n.beginTruncate(c.inode(), c.sizeBytes(), opens.writtenBytes(c));
             },
             c.replyTo()::tell)

@@ -150,7 +150,7 @@ final class SharedLocks {
     SharedFile known = files.get(c.inode());
     Client told = known == null ? null : known.clients.get(c.session());
     if (c.number() <= (told == null ? before : told.told) && rules.contains(Rule.NEWEST_COUNTS)) {
-      return Result.failed(Errno.ESTALE, "the client has told more since");
+      return Result.failed(Errno.ESTALE, "the client has sent a newer lock report");
     }
     SharedFile file = files.computeIfAbsent(c.inode(), i -> new SharedFile());
     Client client = file.clients.computeIfAbsent(c.session(), s -> new Client(name, c.number()));
@@ -252,7 +252,7 @@ final class SharedLocks {
     SharedFile file = files.get(c.inode());
     Client client = file == null ? null : file.clients.get(c.session());
     if (file == null || client == null || !file.isSettled) {
-      return Result.failed(Errno.EAGAIN, "others have still to tell what locks they have");
+      return Result.failed(Errno.EAGAIN, "other clients have yet to report their locks");
     }
     return Result.ok(
         table

@@ -286,7 +286,7 @@ public final class VolumeEntity {
    */
   private Behavior<VolumeCommand> ended() {
     context.getLog().info("partition={} epoch={} event=ended", partition, epoch.number());
-    String why = "partition " + partition + " gets another master";
+    String why = "partition " + partition + " is changing its master";
     batches.giveUp(why);
     destruction.answer(Result.failed(Errno.EAGAIN, why));
     return Behaviors.stopped();

@@ -186,6 +186,6 @@ final class RelocationTest {
     d.replyTo().tell(Result.ok(new ReplicaDescription(0, 1, List.of(0L), 2L << 30)));
 
     assertThat(answer.join())
-        .isEqualTo(Result.failed(Errno.ENOSPC, "no other OSD has room for the 2048 MiB of it"));
+        .isEqualTo(Result.failed(Errno.ENOSPC, "no other OSD has 2048 MiB free for the file"));
   }
 }

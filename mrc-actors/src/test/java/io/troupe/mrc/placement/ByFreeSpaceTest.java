@@ -62,8 +62,7 @@ class ByFreeSpaceTest {
 
     assertThat(result)
         .isEqualTo(
-            Result.failed(
-                Errno.EAGAIN, "a file needs " + width + " OSDs, online are " + (width - 1)));
+            Result.failed(Errno.EAGAIN, "a file needs " + width + " OSDs; online: " + (width - 1)));
   }
 
   @Example

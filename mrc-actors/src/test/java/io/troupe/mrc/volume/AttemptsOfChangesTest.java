@@ -344,7 +344,7 @@ final class AttemptsOfChangesTest {
     Result<Attributes> answer = volume.ask(makeDirectory(0, 1, "d"));
 
     failed(Errno.ENOENT, answer);
-    assertThat(answer.toString()).contains("was carried out");
+    assertThat(answer.toString()).contains("was applied");
   }
 
   @Test

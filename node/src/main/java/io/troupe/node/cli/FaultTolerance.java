@@ -35,7 +35,9 @@ final class FaultTolerance {
           + "; "
           + warning(data, view)
               .orElse(
-                  hasWitness ? "that takes 3 of metadata and of the DIR" : "that takes 3 of each");
+                  hasWitness
+                      ? "that requires 3 replicas of the metadata and of the DIR"
+                      : "that requires 3 replicas of each");
     }
     List<PartitionRecord> groups = new ArrayList<>(volume.partitions());
     sets.forEach(s -> groups.add(s.keepers()));

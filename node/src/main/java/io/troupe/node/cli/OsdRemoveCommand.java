@@ -90,7 +90,7 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
       return Optional.empty(); // a repeated command shows the progress
     }
     if (!status.record().has(Role.OSD)) {
-      return Optional.of("the node has no role osd");
+      return Optional.of("the node is not an OSD");
     }
     if (status.online() && !OsdRow.of(view, told, status).isEmpty()) {
       return Optional.of(

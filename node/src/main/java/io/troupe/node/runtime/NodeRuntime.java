@@ -514,7 +514,8 @@ public final class NodeRuntime implements AutoCloseable {
    * @throws IllegalStateException if the node has no role gateway
    */
   public TroupeClient client() {
-    return client.orElseThrow(() -> new IllegalStateException("this node has no role gateway"));
+    return client.orElseThrow(
+        () -> new IllegalStateException("this node does not have the gateway role"));
   }
 
   /**

@@ -102,7 +102,7 @@ final class MistakesTest {
         "70000");
     isOneLine(node("--roles", "dir", "--seed", "a:b", "--port", "0"), "not an address", "a:b");
     isOneLine(run("status", "--node", NO_NAME), NO_NAME + ":2551: the name has no address");
-    isOneLine(run("status", "--node", "::1"), "with brackets around one of IPv6");
+    isOneLine(run("status", "--node", "::1"), "with an IPv6 address in brackets");
   }
 
   @ParameterizedTest

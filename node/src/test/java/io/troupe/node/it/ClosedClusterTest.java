@@ -76,7 +76,7 @@ final class ClosedClusterTest {
 
         assertThatThrownBy(() -> get(home.create("/after"))).hasCauseInstanceOf(FsException.class);
       }
-      saysOnce(head, "the key of client laptop was withdrawn");
+      saysOnce(head, "the key of client laptop was revoked");
       assertThat(
               cluster
                   .stranger(
@@ -87,7 +87,7 @@ final class ClosedClusterTest {
               "troupe: cannot join: the token was already used or has expired; create"
                   + " another with troupe invite");
       assertThat(cluster.stranger("troupe: ", "status --node " + cluster.head()).readyLine())
-          .contains("lets nobody in without a key; troupe client create");
+          .contains("refuses connections without a key; troupe client create");
       saysOnce(head, "a process without a key has tried to connect");
     }
   }
@@ -115,10 +115,10 @@ final class ClosedClusterTest {
       String status = "status --node " + cluster.head() + " --key ";
 
       assertThat(cluster.stranger("troupe: ", status + withdrawn).readyLine())
-          .contains("was withdrawn");
+          .contains("was revoked");
       assertThat(cluster.stranger("troupe: ", status + old).readyLine()).contains("has expired at");
       assertThat(cluster.stranger("troupe: ", status + foreign).readyLine())
-          .contains("is of another cluster");
+          .contains("belongs to another cluster");
       assertThat(
               cluster
                   .stranger("troupe: ", status + foreign + " -Dtroupe.tls.authorities=" + ours)
@@ -133,8 +133,8 @@ final class ClosedClusterTest {
                   .readyLine())
           .contains("requires a key; start this node with --join");
 
-      saysOnce(head, "the key of client gone was withdrawn");
-      saysOnce(head, "the key of client stranger is of another cluster");
+      saysOnce(head, "the key of client gone was revoked");
+      saysOnce(head, "the key of client stranger belongs to another cluster");
       saysOnce(head, "a process without a key has tried to connect");
     }
   }

@@ -145,7 +145,7 @@ final class GuestsInTroubleTest {
               Stream.of(guest.show(hello, capability), guest.capability(hello, Rights.READ))
                   .map(RawGuest::errno))
           .containsOnly(Errno.EACCES);
-      Teams.saysOnce(teams.osd, "client team has shown a capability that has expired");
+      Teams.saysOnce(teams.osd, "client team has presented a capability that has expired");
     }
   }
 
@@ -177,7 +177,7 @@ final class GuestsInTroubleTest {
             .hasMessageContaining("clock");
         Teams.saysOnce(
             late,
-            "client team has shown a capability that has expired, or the clock of its MRC is behind this one");
+            "client team has presented a capability that has expired, or the clock of its MRC is behind this one");
       }
     }
   }

@@ -212,13 +212,13 @@ final class GuestsTest {
     assertThat(read).asString().isEqualTo(Teams.HELLO);
     for (String cause :
         List.of(
-            "has shown no valid capability to read",
-            "has shown no valid capability to write",
-            "has shown a capability of another client",
-            "has shown a capability for another file",
-            "has shown a capability that no running MRC has signed",
+            "has presented no valid capability to read",
+            "has presented no valid capability to write",
+            "has presented a capability of another client",
+            "has presented a capability for another file",
+            "has presented a capability that no running MRC has signed",
             "names a later view",
-            "has sent what only OSDs say")) {
+            "has sent a request that is reserved for OSDs")) {
       Teams.saysOnce(teams.osd, "client liar " + cause);
     }
   }
@@ -249,8 +249,8 @@ final class GuestsTest {
 
     assertThat(get(teams.operator.volumes())).hasSize(2);
     Teams.saysOnce(teams.head, "client team has a key for home:/a");
-    Teams.saysOnce(teams.head, "client team has sent what only nodes say to each other");
-    Teams.saysOnce(teams.head, "client full has sent what only nodes say to each other");
+    Teams.saysOnce(teams.head, "client team has sent a message that only nodes may send");
+    Teams.saysOnce(teams.head, "client full has sent a message that only nodes may send");
   }
 
   private void speakAtThePortOfTheCluster(Security as) throws IOException {

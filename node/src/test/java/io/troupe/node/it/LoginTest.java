@@ -100,7 +100,7 @@ final class LoginTest {
         Eventually.holds(
             "it is put out",
             LIMIT,
-            () -> head.output().contains("the key of client user.daemon was withdrawn"));
+            () -> head.output().contains("the key of client user.daemon was revoked"));
         assertThatThrownBy(() -> get(home.create("/out"))).hasCauseInstanceOf(FsException.class);
         logIn(cluster, login);
         Eventually.holds("it goes on with another id", LIMIT, () -> writesAndReads(home, "/third"));

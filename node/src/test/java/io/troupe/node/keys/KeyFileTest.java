@@ -75,9 +75,9 @@ final class KeyFileTest {
 
     assertThat(read)
         .isEqualTo(new Key(key.secret(), List.of(key.certificate()), key.authorities()));
-    assertThatThrownBy(() -> new KeyFile(file).read()).hasMessageContaining("another password");
+    assertThatThrownBy(() -> new KeyFile(file).read()).hasMessageContaining("wrong password");
     assertThatThrownBy(() -> new KeyFile(file, Optional.empty(), password).read())
-        .hasMessageContaining("lacks the certificate of its authority");
+        .hasMessageContaining("lacks the certificate of its CA");
   }
 
   @Test
@@ -89,7 +89,8 @@ final class KeyFileTest {
     assertThatThrownBy(() -> with("").read()).hasMessageContaining("neither PEM nor PKCS#12");
     assertThatThrownBy(() -> with(Pem.of(key.chain())).read())
         .hasMessageContaining("no private key");
-    assertThatThrownBy(() -> with(other).read()).hasMessageContaining("of another private key");
+    assertThatThrownBy(() -> with(other).read())
+        .hasMessageContaining("does not match the private key");
     assertThatThrownBy(() -> with(Pem.of(key).replace("PRIVATE", "EC PRIVATE")).read())
         .hasMessageContaining("openssl pkey");
   }

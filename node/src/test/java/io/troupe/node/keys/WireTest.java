@@ -170,7 +170,7 @@ final class WireTest {
     isRefused(
         Security.of(Mode.TLS, new Key(foreign.secret(), foreign.chain(), ours)),
         server,
-        "client stranger is of another cluster");
+        "client stranger belongs to another cluster");
     isRefused(Security.of(Mode.TLS, old), server, "client old has expired");
     isRefused(Security.of(Mode.TLS, early), server, "clock");
     isRefused(Security.of(Mode.TLS, stolen), server, "signature");
@@ -189,7 +189,8 @@ final class WireTest {
 
   @Test
   void saysNothingToAServerOfAnotherCluster() {
-    isRefused(KEYS.security(Mode.TLS), new TestKeys().security(Mode.TLS), "is of another cluster");
+    isRefused(
+        KEYS.security(Mode.TLS), new TestKeys().security(Mode.TLS), "belongs to another cluster");
   }
 
   @Test
@@ -218,11 +219,11 @@ final class WireTest {
     server.withdraw(bearer);
 
     assertThatThrownBy(() -> c.server.wire.send(ByteBuffer.wrap(SECRET)))
-        .hasMessageContaining("withdrawn");
+        .hasMessageContaining("revoked");
     assertThat(c.server.said.size()).isZero();
     assertThatThrownBy(() -> c.send(SECRET)).isInstanceOf(IOException.class);
     assertThat(c.server.got.toByteArray()).isEqualTo(SECRET);
     Key renewed = KEYS.authority().issue(bearer, Instant.now(), Duration.ofDays(1));
-    isRefused(Security.of(Mode.TLS, renewed), server, "client laptop was withdrawn");
+    isRefused(Security.of(Mode.TLS, renewed), server, "client laptop was revoked");
   }
 }

@@ -126,7 +126,7 @@ final class CertificateLoginTest {
         assertThatThrownBy(() -> office.askDesk(Optional.of(posing), words))
             .hasMessageContaining("only accepts logins");
         assertThatThrownBy(() -> office.askClerk(posing, words))
-            .hasMessageContaining("no answer of the office");
+            .hasMessageContaining("no reply from the certificate authority");
       }
       assertThat(office.byCertificate(posing).toString())
           .startsWith("CN=user.head,OU=client,OU=rw users:");

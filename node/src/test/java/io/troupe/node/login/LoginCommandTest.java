@@ -174,7 +174,7 @@ final class LoginCommandTest {
 
     assertThat(run("t", "login --token - " + other.encode()))
         .startsWith("1 ")
-        .endsWith("is of another cluster");
+        .endsWith("belongs to another cluster");
     assertThat(shown).isEmpty();
   }
 

@@ -149,7 +149,7 @@ final class LoginKeysTest {
 
       for (Key out : List.of(first, second, elsewhere)) {
         assertThatThrownBy(() -> office.askClerk(out, Clerk.LIST))
-            .hasMessageContaining("no answer of the office");
+            .hasMessageContaining("no reply from the certificate authority");
       }
       for (Key in : List.of(bob, later)) {
         assertThatThrownBy(() -> office.askClerk(in, Clerk.LIST))

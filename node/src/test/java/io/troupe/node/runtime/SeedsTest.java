@@ -199,7 +199,7 @@ final class SeedsTest {
     String still = "127.0.0.1:" + listener().getLocalPort();
 
     assertThatThrownBy(() -> of(Set.of(Role.DIR), "127.0.0.1:2551", still).mode())
-        .hasMessageContaining("stands still");
+        .hasMessageContaining("or hangs");
   }
 
   @Test

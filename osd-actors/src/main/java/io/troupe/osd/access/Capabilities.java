@@ -71,7 +71,7 @@ public final class Capabilities {
     Optional<Bearer> guest = responder.guest();
     if (request.kind() == ObjectRequest.Kind.SHOW) {
       if (guest.isEmpty()) {
-        responder.failed(Errno.EINVAL, "only a guest shows capabilities");
+        responder.failed(Errno.EINVAL, "only untrusted clients present capabilities");
       } else if (responder.begin()) {
         show(guest.get(), request, payload.toArray(ValueLayout.JAVA_BYTE), responder);
       }
@@ -98,7 +98,7 @@ public final class Capabilities {
     if (request.viewVersion() >= ObjectRequest.COPIES
         || (OsdSets.isSegment(request.file())
             && (isLimited || !reads || request.referral().isEmpty()))) {
-      return Optional.of("has sent what only OSDs say to each other");
+      return Optional.of("has sent a request that is reserved for OSDs");
     }
     if (!isLimited) {
       return Optional.empty();
@@ -106,7 +106,7 @@ public final class Capabilities {
     if (request.kind() == ObjectRequest.Kind.BATCH) { // each member is checked later
       return guest.grant().orElseThrow().has(request.file().volume())
           ? Optional.empty()
-          : Optional.of("has asked for another volume than that of its key");
+          : Optional.of("has requested a volume that its key does not cover");
     }
     Optional<Shown> found =
         find(
@@ -114,7 +114,7 @@ public final class Capabilities {
                 guest.id(), request.file(), request.set(), reads ? Rights.READ : Rights.WRITE));
     if (found.isEmpty() || clock.instant().isAfter(found.get().until())) {
       return Optional.of(
-          "has shown no valid capability to " + (reads ? "read" : "write") + " that file");
+          "has presented no valid capability to " + (reads ? "read" : "write") + " that file");
     }
     return request.viewVersion() > found.get().view()
         ? Optional.of("names a later view than its capability")
@@ -126,7 +126,7 @@ public final class Capabilities {
     Optional<String> flaw =
         read.isEmpty() ? Optional.of("that cannot be read") : flaw(guest, request, read.get());
     if (flaw.isPresent()) {
-      refuse(guest, "has shown a capability " + flaw.get(), responder);
+      refuse(guest, "has presented a capability " + flaw.get(), responder);
       return;
     }
     Capability c = read.orElseThrow();
@@ -144,7 +144,9 @@ public final class Capabilities {
                     responder.failed(Errno.EAGAIN, f.detail());
                   } else {
                     refuse(
-                        guest, "has shown a capability that no running MRC has signed", responder);
+                        guest,
+                        "has presented a capability that no running MRC has signed",
+                        responder);
                   }
                 });
   }

@@ -100,7 +100,7 @@ public record ClusterMrcs(Entities entities, Registry registry, OsdId osd)
     try {
       answer = question.get();
     } catch (RuntimeException e) { // the node is about to stop
-      return Result.failed(Errno.EIO, "no MRC can be asked: " + e.getMessage());
+      return Result.failed(Errno.EIO, "no MRC is reachable: " + e.getMessage());
     }
     try {
       return answer.toCompletableFuture().get();

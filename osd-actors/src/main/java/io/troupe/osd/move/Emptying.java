@@ -141,7 +141,7 @@ public final class Emptying {
   /** Returns why the drain is blocked, or empty if it is progressing or finished. */
   public Optional<String> stays() {
     return state.isDone() && calls > MOST_CALLS
-        ? Optional.of("no volume knows it any more")
+        ? Optional.of("no volume references the remaining data")
         : state.stays();
   }
 
@@ -268,7 +268,8 @@ public final class Emptying {
           copiedBytes = s.copiedBytes();
           if (idleLooks > mostIdleLooks) {
             return Optional.of(
-                new Result.Failed<>(Errno.ETIMEDOUT, "the OSD that it goes to does not take it"));
+                new Result.Failed<>(
+                    Errno.ETIMEDOUT, "the migration to the target OSD makes no progress"));
           }
         }
         case Result.Failed<ReplicasStatus> f when f.errno() == Errno.ENOENT -> {
@@ -283,6 +284,6 @@ public final class Emptying {
       TimeUnit.MILLISECONDS.sleep(pause);
       pause = Math.min(2 * pause, LAST_LOOK_MILLIS);
     }
-    return Optional.of(new Result.Failed<>(Errno.EAGAIN, "the OSD does not drain any more"));
+    return Optional.of(new Result.Failed<>(Errno.EAGAIN, "the drain was stopped"));
   }
 }

@@ -304,8 +304,9 @@ final class Commits {
    */
   Result<Synced> syncedBy(OsdId former) {
     return switch (objects.residence()) {
-      case Residence.Gone g -> Result.failed(Errno.EBUSY, "the content is at OSD " + g.to());
-      case Residence.Comes c -> Result.failed(Errno.EBUSY, "the content has not come yet");
+      case Residence.Gone g -> Result.failed(Errno.EBUSY, "the data has migrated to OSD " + g.to());
+      case Residence.Comes c ->
+          Result.failed(Errno.EBUSY, "the migration to this OSD has not finished");
       case Residence.Here h -> Result.ok(lastOf(former));
       case Residence.Goes g -> Result.ok(lastOf(former));
     };
@@ -380,7 +381,7 @@ final class Commits {
 
   private void foundNoRoom(Commit done, StoreException refusal) {
     String detail =
-        lacksQuorum(refusal) ? "the disk of a replica is full" : "no room for the object index";
+        lacksQuorum(refusal) ? "the disk of a replica is full" : "no space for the object index";
     switch (done) {
       case Commit.Sync s -> refuse(s, Errno.ENOSPC, detail);
       case Commit.Cut c -> refuse(c, Errno.ENOSPC, detail);
@@ -486,7 +487,7 @@ final class Commits {
     if (objects.isDirty()) {
       around.gaveUp(objects.dirtyObjects());
     }
-    refuseNext(Errno.ENOSPC, "no room for the object index");
+    refuseNext(Errno.ENOSPC, "no space for the object index");
   }
 
   /** Fails the requests that wait for a sync that has not started. */

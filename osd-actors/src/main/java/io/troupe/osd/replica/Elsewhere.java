@@ -113,7 +113,7 @@ public final class Elsewhere {
             .flatMap(s -> s.record().stream());
     return endpoint.isEmpty()
         ? CompletableFuture.completedFuture(
-            Result.failed(Errno.ETIMEDOUT, "OSD " + to + " is away"))
+            Result.failed(Errno.ETIMEDOUT, "OSD " + to + " is offline"))
         : w.streams()
             .transfer(endpoint.get(), request.of(to.set()), memory, PATIENCE)
             .thenApply(Elsewhere::orLater);
@@ -136,7 +136,7 @@ public final class Elsewhere {
     }
     int length = task.request().lengthBytes();
     if (!passedOn.tryAcquire(length)) {
-      task.answer().failed(Errno.EBUSY, "others read at the place that the content had, too");
+      task.answer().failed(Errno.EBUSY, "too many reads are being forwarded");
       return;
     }
     Arena arena = Arena.ofShared();
@@ -173,7 +173,7 @@ public final class Elsewhere {
           copy.ticket(),
           copy.object(),
           0,
-          Result.failed(Errno.EDQUOT, "other moves hold all transfer buffers"));
+          Result.failed(Errno.EDQUOT, "other migrations hold all transfer buffers"));
       return;
     }
     disk.execute(
@@ -239,7 +239,7 @@ public final class Elsewhere {
 
   static Result<Long> both(Result<Long> one, Result<Long> other) {
     if (one instanceof Result.Ok<Long> && other instanceof Result.Ok<Long> && !one.equals(other)) {
-      return Result.failed(Errno.ESTALE, "the other OSD was started anew");
+      return Result.failed(Errno.ESTALE, "the target OSD has restarted");
     }
     return one instanceof Result.Ok<Long> ? other : one;
   }
@@ -272,11 +272,11 @@ public final class Elsewhere {
     return switch (question) {
       case Question.Receive q when mayBeWrittenAgain(place) ->
           CompletableFuture.completedFuture(
-              Result.failed(Errno.EBUSY, "clients may still write again what was lost"));
+              Result.failed(Errno.EBUSY, "clients may still replay lost writes"));
       case Question.Receive q ->
           isGivenUp(q.to())
               ? CompletableFuture.completedFuture(
-                  Result.failed(Errno.EIO, "OSD " + q.to() + " was given up"))
+                  Result.failed(Errno.EIO, "OSD " + q.to() + " was decommissioned"))
               : ask(
                   q.to(),
                   file,
@@ -355,7 +355,7 @@ public final class Elsewhere {
             view ->
                 view.volume(file.volume()).isEmpty()
                     ? Result.<Long>failed(Errno.ENOENT, "volume " + file.volume() + " is gone")
-                    : Result.<Long>failed(Errno.EAGAIN, "the volume has just been made"))
+                    : Result.<Long>failed(Errno.EAGAIN, "the volume was just created"))
         .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "the DIR does not answer"));
   }
 
@@ -381,14 +381,14 @@ public final class Elsewhere {
       case ReplicaRequest.Describe d -> passOn(to, file, d, ReplicaCommand.Describe::new);
       case ReplicaRequest.FindExtents f ->
           passOn(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r));
-      case ReplicaRequest.Sync s -> throw new IllegalArgumentException("answered here");
+      case ReplicaRequest.Sync s -> throw new IllegalArgumentException("cannot be forwarded");
       case ReplicaRequest.SyncOf _, ReplicaRequest.GetSyncedEnd _ ->
-          throw new IllegalArgumentException("answered here");
-      case ReplicaRequest.Delete d -> throw new IllegalArgumentException("done here, too");
-      case ReplicaRequest.Move m -> throw new IllegalArgumentException("answered here");
-      case ReplicaRequest.Receive r -> throw new IllegalArgumentException("answered here");
-      case ReplicaRequest.Keep k -> throw new IllegalArgumentException("answered here");
-      case ReplicaRequest.Discard d -> throw new IllegalArgumentException("answered here");
+          throw new IllegalArgumentException("cannot be forwarded");
+      case ReplicaRequest.Delete d -> throw new IllegalArgumentException("must also run locally");
+      case ReplicaRequest.Move m -> throw new IllegalArgumentException("cannot be forwarded");
+      case ReplicaRequest.Receive r -> throw new IllegalArgumentException("cannot be forwarded");
+      case ReplicaRequest.Keep k -> throw new IllegalArgumentException("cannot be forwarded");
+      case ReplicaRequest.Discard d -> throw new IllegalArgumentException("cannot be forwarded");
     }
   }
 

@@ -106,7 +106,7 @@ final class Moving implements MoveCore.Surroundings {
     Wish taken = wish;
     wish = null;
     if (taken == null) {
-      throw new IllegalStateException("nothing is to be committed");
+      throw new IllegalStateException("no migration commit is pending");
     }
     return taken;
   }
@@ -344,7 +344,7 @@ final class Moving implements MoveCore.Surroundings {
    */
   Result<MoveStatus> status() {
     if (objects.residence() instanceof Residence.Comes) {
-      return Result.failed(Errno.EBUSY, "a part of the file is on its way here");
+      return Result.failed(Errno.EBUSY, "a part of the file is migrating to this OSD");
     }
     Optional<Result.Failed<Long>> failure = core.takeFailure();
     return failure.isPresent()

@@ -82,7 +82,7 @@ interface Others {
       new Others() {
         @Override
         public void copy(Copy copy) {
-          throw new IllegalStateException("there are no others");
+          throw new IllegalStateException("this replica cannot migrate");
         }
 
         @Override
@@ -93,7 +93,7 @@ interface Others {
 
         @Override
         public void passOn(Residence.Gone where, ReplicaRequest request) {
-          request.refuse(Errno.EBUSY, "the content is at OSD " + where.to());
+          request.refuse(Errno.EBUSY, "the data has migrated to OSD " + where.to());
         }
 
         @Override

@@ -331,7 +331,7 @@ final class Ranks {
       return new Verdict.Missing(List.of());
     }
     if (isForgotten || w.order() <= unknownUpTo) {
-      return new Verdict.Refused("newer writes may stand there");
+      return new Verdict.Refused("the range may contain newer writes");
     }
     List<Part> parts = new ArrayList<>(1);
     long at = begin;
@@ -345,13 +345,13 @@ final class Ranks {
               ? w.appended() && r.how() != How.CUT && !wasNeverLost(r)
               : r.how() == How.APPEND && r.high() > w.order();
       if (isTaken && rules.contains(Rule.ONE_HAS_A_PLACE)) {
-        return new Verdict.Refused("somebody has appended to the same place");
+        return new Verdict.Refused("another append has used the same range");
       }
       if (r.high() < w.order() || !rules.contains(Rule.KEEP_NEWER)) {
         continue;
       }
       if (r.low() < w.order()) {
-        return new Verdict.Refused("some newer writes stand there");
+        return new Verdict.Refused("the range contains both older and newer writes");
       }
       if (e.getKey() > at) {
         parts.add(new Part(offset + (int) (at - begin), (int) (e.getKey() - at)));

@@ -126,7 +126,7 @@ final class ReplicaCore {
 
   void take(ReplicaRequest request) {
     if (commits.haveEnded()) {
-      request.refuse(Errno.EBUSY, "the replica is started anew");
+      request.refuse(Errno.EBUSY, "the replica is restarting");
     } else if (request instanceof ReplicaRequest.Truncate t && t.epoch() <= 0) {
       t.answer().accept(Result.ok(Done.DONE)); // a liveness probe, which needs no disk access
     } else if (commits.areStopping() && !(request instanceof ReplicaRequest.Sync)) {
@@ -252,7 +252,7 @@ final class ReplicaCore {
           refuseComing(t);
       case ReplicaRequest.Transfer t when isGone() && !isRead(t.task()) ->
           // The client then fetches the new location and other changes.
-          t.refuse(Errno.EAGAIN, "the content has moved to another OSD");
+          t.refuse(Errno.EAGAIN, "the data has migrated to another OSD");
       case ReplicaRequest.Transfer t when isGone() -> passOnWhenKept(t);
       case ReplicaRequest.Transfer t when isRead(t.task()) -> read(t.task());
       case ReplicaRequest.Transfer t when t.task().request().syncs() -> writeAndSync(t.task());
@@ -327,7 +327,7 @@ final class ReplicaCore {
 
   /** Refuses a client that still uses this OSD from an earlier time when the file was here. */
   private static void refuseComing(ReplicaRequest request) {
-    request.refuse(Errno.EAGAIN, "the content is at another OSD, and on its way here");
+    request.refuse(Errno.EAGAIN, "the migration to this OSD has not finished");
   }
 
   /** Prepares this OSD as the target of a migration. */
@@ -338,7 +338,7 @@ final class ReplicaCore {
         case LATE -> r.refuse(Errno.ESTALE, "there was a later attempt to move the file");
         case TAKEN -> r.refuse(Errno.EEXIST, "the file still has clients here");
         case OF_ANOTHER ->
-            r.refuse(Errno.EEXIST, "another part of the file is on its way to the same OSD");
+            r.refuse(Errno.EEXIST, "another part of the file is migrating to this OSD");
         case OVER_ANOTHER -> commits.emptyFor(r);
         case NEW -> {
           writes.receives();
@@ -416,7 +416,7 @@ final class ReplicaCore {
   void commitDone(@Nullable Throwable failure) {
     commits.done(failure);
     if (commits.haveEnded()) {
-      refuseAll(Errno.EBUSY, "the replica is started anew");
+      refuseAll(Errno.EBUSY, "the replica is restarting");
     }
     proceed();
   }

@@ -48,7 +48,7 @@ public final class ReplicaEntity {
   /** The logger of an actor context would walk the stack once for each entity. */
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaEntity.class);
 
-  static final String ELSEWHERE = "the content is served by another OSD, or will be";
+  static final String ELSEWHERE = "this OSD is not the replica set's master";
 
   /** Waking another thread costs more than a read of this size. */
   private static final int MAX_CARRIED_READ_BYTES = 128 << 10;
@@ -265,7 +265,8 @@ public final class ReplicaEntity {
           disk.execute(() -> f.replyTo().tell(check(f.fromObject())));
       case ReplicaCommand.FindExtents f ->
           core.take(new ReplicaRequest.FindExtents(f.fromObject(), f.replyTo()::tell));
-      case ReplicaCommand.CopyRange c -> refuse(c, Errno.EOPNOTSUPP, "this node copies nothing");
+      case ReplicaCommand.CopyRange c ->
+          refuse(c, Errno.EOPNOTSUPP, "server-side copy is not available on this node");
       case ReplicaCommand.Free f -> LOG.warn("event=unknown message={}", f);
       case ReplicaCommand.Move m -> core.take(new ReplicaRequest.Move(m.to(), m.replyTo()::tell));
       case ReplicaCommand.Receive r ->

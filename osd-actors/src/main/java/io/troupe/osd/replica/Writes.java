@@ -43,7 +43,7 @@ final class Writes {
     }
     ObjectRequest r = task.request();
     if (moving.isOldCopy(r.viewVersion())) {
-      task.answer().failed(Errno.ESTALE, "a copy of an attempt that does not count any more");
+      task.answer().failed(Errno.ESTALE, "the write is from a superseded migration attempt");
       return;
     }
     Optional<Ranks.Verdict> again = r.rewrite().map(w -> look(w, r));
@@ -62,7 +62,7 @@ final class Writes {
       return;
     }
     if (isFull) {
-      task.answer().failed(Errno.ENOSPC, "no room for the object index");
+      task.answer().failed(Errno.ENOSPC, "no space for the object index");
       return;
     }
     try {
@@ -123,7 +123,7 @@ final class Writes {
     return verdict instanceof Ranks.Verdict.Missing(List<Ranks.Part> parts)
             && parts.stream()
                 .anyMatch(p -> tail().isPromised(r.object(), p.offset(), p.lengthBytes()))
-        ? new Ranks.Verdict.Refused("somebody else is about to append there")
+        ? new Ranks.Verdict.Refused("the range is reserved for another append")
         : verdict;
   }
 

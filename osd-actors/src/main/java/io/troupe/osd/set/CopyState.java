@@ -53,7 +53,7 @@ public record CopyState(
   public static void advance(LocalCopy disk, CopyState seen, CopyState next) throws IOException {
     synchronized (disk.markLock()) {
       if (!of(disk, disk.incarnation()).equals(seen)) {
-        throw new IOException("the copy has changed since it was asked");
+        throw new IOException("the replica's state has changed since it was read");
       }
       disk.writeNote(
           NOTE,

@@ -518,7 +518,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     each.shutdown();
     try {
       if (!each.awaitTermination(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.warn("event=sets-not-closed detail=\"their next masters find what was synced\"");
+        LOG.warn("event=sets-not-closed detail=\"the next masters have only synced data\"");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -165,7 +165,7 @@ final class SegmentEntity {
 
   private Behavior<ReplicaCommand> receive(ReplicaCommand command) {
     if (disk.isRetired()) {
-      ReplicaEntity.refuse(command, Errno.EBUSY, "this copy is no more");
+      ReplicaEntity.refuse(command, Errno.EBUSY, "this replica was retired");
       return Behaviors.stopped();
     }
     if (command instanceof ObjectTask t && id == NONE && t.request().referral().isEmpty()) {
@@ -254,7 +254,7 @@ final class SegmentEntity {
       Optional<CopyState> seen = CopyState.decode(both);
       Optional<CopyState> marked = CopyState.decode(both);
       if (seen.isEmpty() || marked.isEmpty()) {
-        task.answer().failed(Errno.EINVAL, "this is no mark");
+        task.answer().failed(Errno.EINVAL, "malformed watermark update");
         return;
       }
       CopyState.advance(disk, seen.get(), marked.get());
@@ -284,7 +284,7 @@ final class SegmentEntity {
   }
 
   private static void refuse(ReplicaCommand command) {
-    ReplicaEntity.refuse(command, Errno.EINVAL, "this is a segment, no file");
+    ReplicaEntity.refuse(command, Errno.EINVAL, "this is a segment, not a file");
   }
 
   /** Returns the file, which exists after the first write or sync. */
@@ -300,11 +300,11 @@ final class SegmentEntity {
     ObjectRequest r = task.request();
     BlockFile there = file;
     if (there == null || r.kind() != ObjectRequest.Kind.READ) {
-      task.answer().failed(Errno.ENOENT, "there is no such segment any more");
+      task.answer().failed(Errno.ENOENT, "the segment no longer exists");
       return;
     }
     if (!membership.takes(reader.about(), r.lengthBytes())) {
-      task.answer().failed(Errno.EBUSY, "this OSD has more to do");
+      task.answer().failed(Errno.EBUSY, "this OSD is busier than the master");
       return;
     }
     membership.used();

@@ -32,7 +32,7 @@ final class SetNotes implements CopiedDisk.Notes {
     try {
       return records.get(index, note.getBytes(UTF_8));
     } catch (StoreException e) {
-      throw new IOException("the note \"" + note + "\" cannot be read: " + e.getMessage(), e);
+      throw new IOException("metadata file \"" + note + "\" cannot be read: " + e.getMessage(), e);
     }
   }
 
@@ -46,7 +46,8 @@ final class SetNotes implements CopiedDisk.Notes {
     try {
       done.join();
     } catch (CompletionException e) {
-      throw new IOException("the note \"" + note + "\" cannot be written: " + e.getMessage(), e);
+      throw new IOException(
+          "metadata file \"" + note + "\" cannot be written: " + e.getMessage(), e);
     }
   }
 }

@@ -166,7 +166,7 @@ final class StreamCopies implements Copies {
             part(kind, member, segment, offset + first, memory.asSlice(first)),
             (one, other) -> {
               if (!one.equals(other)) {
-                throw new FsException(Errno.EBUSY, "the copy was begun anew");
+                throw new FsException(Errno.EBUSY, "the replica's incarnation has changed");
               }
               return one;
             });
@@ -179,7 +179,7 @@ final class StreamCopies implements Copies {
         view.service(member).filter(s -> isThere(view, member)).flatMap(s -> s.record().stream());
     if (there.isEmpty()) {
       return CompletableFuture.failedFuture(
-          new FsException(Errno.ETIMEDOUT, "OSD " + member + " is away"));
+          new FsException(Errno.ETIMEDOUT, "OSD " + member + " is unreachable"));
     }
     ObjectRequest request =
         new ObjectRequest(

@@ -87,7 +87,13 @@ record Blocks(ObjectStore store, FileId file) {
   private StoreFailure away(long object, Damage damage) {
     return new StoreFailure(
         Errno.EBUSY,
-        "object " + object + " of file " + file + " " + damage.how() + " here, and a copy is away");
+        "object "
+            + object
+            + " of file "
+            + file
+            + " "
+            + damage.how()
+            + " here, and another replica is unreachable");
   }
 
   /**

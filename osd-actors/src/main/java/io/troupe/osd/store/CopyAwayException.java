@@ -14,7 +14,7 @@ public final class CopyAwayException extends IOException {
    * @param givenUp the replica is declared lost, so nothing waits for data that only it has
    */
   public CopyAwayException(boolean givenUp, Throwable cause) {
-    super("a copy cannot be asked: " + cause.getMessage(), cause);
+    super("a replica is unreachable: " + cause.getMessage(), cause);
     this.givenUp = givenUp;
   }
 

@@ -35,7 +35,8 @@ record FileCheck(ObjectStore store, FileId file) {
       found.damaged().forEach(reader::tell);
       if (!found.unknown().isEmpty()) {
         throw new StoreFailure(
-            Errno.EBUSY, "file " + file + " is damaged here, and a copy is away that may be good");
+            Errno.EBUSY,
+            "file " + file + " is damaged here, and a replica that may be intact is unreachable");
       }
       long next = found.next().map(last -> ObjectKeys.objectIn(last) + 1).orElse(Long.MAX_VALUE);
       CheckedCopy others =

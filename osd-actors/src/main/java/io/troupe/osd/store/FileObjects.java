@@ -204,8 +204,8 @@ public final class FileObjects {
           Errno.EIO,
           "file "
               + file
-              + " was truncated, which the object index does not know; it can be removed, or"
-              + " truncated to nothing and written anew");
+              + " was truncated, but the object index has no record of that; remove it, or"
+              + " truncate it to zero and rewrite it");
     }
   }
 

@@ -196,7 +196,7 @@ final class Lineage {
       throw new IOException(
           "the object index (lsm) belongs to other segments than those in "
               + disk.name()
-              + "; put back the one or the other");
+              + "; restore the matching index or segments");
     }
     generation = Math.max(generation, w.generation());
   }
@@ -212,8 +212,8 @@ final class Lineage {
             disk.name()
                 + " has "
                 + segments.size()
-                + " segments with content, of which the object index (lsm) knows nothing; put the"
-                + " index back, or move the segments away: what they hold is lost then");
+                + " segments with data that the object index (lsm) does not reference; put the"
+                + " index back, or move the segments away and lose their data");
       }
     }
   }
@@ -347,7 +347,7 @@ final class Lineage {
       }
       done = true;
     } catch (StoreException e) {
-      throw new IOException("the object index takes nothing: " + e.getMessage(), e);
+      throw new IOException("cannot commit to the object index: " + e.getMessage(), e);
     } finally {
       nextSegment = done ? nextSegment : before;
       lock.unlock();
@@ -380,7 +380,7 @@ final class Lineage {
       witness(more);
     } catch (IOException | StoreException e) {
       throw new StoreFailure(
-          StoreFailure.errnoOf(e), "cannot note a new file: " + e.getMessage(), e);
+          StoreFailure.errnoOf(e), "cannot record a new inode: " + e.getMessage(), e);
     }
   }
 

@@ -97,7 +97,7 @@ record Losses(List<Noted> all) {
                     + file
                     + " may be lost ("
                     + n.loss().cause()
-                    + "); the file can be removed, or truncated to nothing and written anew"));
+                    + "); remove the file, or truncate it to zero and rewrite it"));
       }
     }
     return Optional.empty();

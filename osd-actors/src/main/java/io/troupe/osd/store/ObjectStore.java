@@ -129,8 +129,8 @@ public final class ObjectStore implements AutoCloseable {
     }
     if (!losses.areNone()) {
       LOG.error(
-          "osd={} objects={} event=index-incomplete kept-bytes={} cause=\"{}\" effect=\"files of"
-              + " before that it does not know are EIO; none of these segments is given back\"",
+          "osd={} objects={} event=index-incomplete kept-bytes={} cause=\"{}\" effect=\"older"
+              + " files missing from the index return EIO; the old segments are kept\"",
           osd,
           disk.name(),
           segments.bytesBelow(losses.segments()),

@@ -63,7 +63,7 @@ public final class Ranking {
         throw e;
       }
       LOG.warn(
-          "objects={} event=start-not-noted effect=\"clients do not write again what this start"
+          "objects={} event=start-not-noted effect=\"clients cannot replay writes that this run"
               + " loses\" cause=\"{}\"",
           disk.name(),
           e.getMessage());

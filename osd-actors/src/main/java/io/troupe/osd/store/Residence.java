@@ -96,7 +96,7 @@ public sealed interface Residence {
       case 1 -> new Comes(number, Optional.of(other).filter(o -> !o.uuid().equals(NOBODY)));
       case 2 -> new Goes(number, other);
       case 3, 4 -> new Gone(number, other, last, kind == 4);
-      default -> throw new IllegalStateException("file record has residence " + kind);
+      default -> throw new IllegalStateException("file record has migration state " + kind);
     };
   }
 }

@@ -109,7 +109,7 @@ final class Scrub {
       }
       if (!ended) {
         String cause = String.valueOf(e.getMessage());
-        copy.faults().tell(cause, "not everything can be checked: " + cause);
+        copy.faults().tell(cause, "a scrub step failed: " + cause);
       }
       return ScrubCore.LONGEST_REST;
     } finally {

@@ -113,11 +113,11 @@ final class ScrubReader {
       return Optional.of(new Damaged(key, outcome.place(), outcome.cause() + more));
     }
     if (BlockMap.decode(outcome.object().value()).hasLost()) {
-      return Optional.of(new Damaged(key, "", "was lost before"));
+      return Optional.of(new Damaged(key, "", "has blocks marked as lost"));
     }
     return copy.hasInlineOf(key)
         ? Optional.empty()
-        : Optional.of(new Damaged(key, "inline-block", "is not what was written"));
+        : Optional.of(new Damaged(key, "inline-block", "is missing or corrupt"));
   }
 
   /** Logs a damaged object, unless this replica's index may lag. */

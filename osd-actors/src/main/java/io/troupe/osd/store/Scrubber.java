@@ -148,7 +148,7 @@ public final class Scrubber implements AutoCloseable {
       return scrub.step(clock.millis(), isBusy, readBytes::addAndGet);
     } catch (RuntimeException | OutOfMemoryError e) { // the other stores must still be scrubbed
       if (scrubs.containsKey(copy)) {
-        copy.faults().tell(String.valueOf(e), "not everything can be checked: " + e);
+        copy.faults().tell(String.valueOf(e), "a scrub step failed: " + e);
         LOG.debug("osd={} event=not-checked", copy.osd(), e);
       }
       return ScrubCore.LONGEST_REST;

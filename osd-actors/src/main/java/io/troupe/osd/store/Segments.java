@@ -177,7 +177,7 @@ final class Segments implements AutoCloseable {
         current = begin();
       } catch (IOException e) {
         throw new StoreFailure(
-            StoreFailure.errnoOf(e), "cannot begin a segment: " + e.getMessage(), e);
+            StoreFailure.errnoOf(e), "cannot create a segment: " + e.getMessage(), e);
       }
       if (lineage.isNearEnd(current.id())) {
         // in the background, because writers wait for this lock
@@ -452,8 +452,8 @@ final class Segments implements AutoCloseable {
 
     if (blocks > 0 && !disk.hasCopies()) {
       LOG.error(
-          "objects={} event=segments-missing blocks={} cause=\"files that are gone, or another"
-              + " directory; what they held is EIO until they are back\"",
+          "objects={} event=segments-missing blocks={} cause=\"deleted files, or the wrong"
+              + " directory; reads return EIO until the segments are restored\"",
           disk.name(),
           blocks);
     }

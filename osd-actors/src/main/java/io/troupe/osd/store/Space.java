@@ -42,7 +42,7 @@ public final class Space {
       try {
         free = disk.freeBytes();
       } catch (IOException e) {
-        throw new StoreFailure(Errno.EIO, "cannot tell the free space: " + e.getMessage(), e);
+        throw new StoreFailure(Errno.EIO, "cannot determine the free space: " + e.getMessage(), e);
       }
       claimed = 0;
       lookedAt = now;

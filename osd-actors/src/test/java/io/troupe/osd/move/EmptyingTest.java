@@ -176,7 +176,8 @@ final class EmptyingTest {
           return mrcs.files.size() == 20 && impatient.stays().isPresent();
         });
 
-    assertThat(impatient.stays()).hasValueSatisfying(w -> assertThat(w).contains("does not take"));
+    assertThat(impatient.stays())
+        .hasValueSatisfying(w -> assertThat(w).contains("makes no progress"));
     assertThat(impatient.isDone()).isFalse();
     impatient.end();
   }

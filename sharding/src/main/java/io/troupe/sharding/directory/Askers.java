@@ -21,7 +21,7 @@ final class Askers<T> {
 
   void add(VolumeId volume, ActorRef<Result<T>> asker) {
     if (isFull(volume)) {
-      throw new IllegalStateException("too many wait for volume " + volume);
+      throw new IllegalStateException("too many requests are waiting for volume " + volume);
     }
     waiting.computeIfAbsent(volume, v -> new ArrayList<>()).add(asker);
   }

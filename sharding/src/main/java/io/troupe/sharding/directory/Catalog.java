@@ -358,11 +358,11 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
   private Result<VolumeRecord> noRoom() {
     return tenure.getsRoom()
         ? Result.failed(
-            Errno.EAGAIN, "a node whose disk has room is about to serve the DIR; try again")
+            Errno.EAGAIN, "a node with free space is about to take over the DIR; try again")
         : Result.failed(
             Errno.ENOSPC,
-            "the disk of the node that serves the DIR is nearly full, or those of most that"
-                + " keep it");
+            "the disk of the node that serves the DIR is nearly full, or the disks of most"
+                + " DIR members are");
   }
 
   /**
@@ -389,7 +389,7 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
       return Effect()
           .reply(
               command.replyTo(),
-              Result.failed(Errno.EAGAIN, "too many removals of volumes are under way"));
+              Result.failed(Errno.EAGAIN, "too many volume removals are in progress"));
     }
     if (already) {
       removers.add(removing.id(), command.replyTo());

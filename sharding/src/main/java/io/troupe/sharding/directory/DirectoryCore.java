@@ -128,13 +128,13 @@ final class DirectoryCore {
     if (service.protocol() < state.protocol()) {
       return Result.failed(
           Errno.EINVAL,
-          "it knows protocol %d, and the cluster uses %d: install the version that the other nodes run"
+          "the node supports protocol %d, but the cluster uses %d: install the version that the other nodes run"
               .formatted(service.protocol(), state.protocol()));
     }
     boolean registered = state.services().stream().anyMatch(s -> s.node().equals(service.node()));
     if (!registered && state.services().size() >= limits.maxServices()) {
       return Result.failed(
-          Errno.EAGAIN, "registered are " + limits.maxServices() + " services already");
+          Errno.EAGAIN, "the DIR has its maximum of " + limits.maxServices() + " services already");
     }
     if (!registered && isFull(state.with(service))) {
       return Result.failed(Errno.EAGAIN, "the DIR is full");
@@ -325,7 +325,7 @@ final class DirectoryCore {
     if (state.protocol() < Protocol.DRAINING) {
       return Result.failed(
           Errno.EAGAIN,
-          "to drain an OSD needs a newer version of Troupe than some of the registered nodes run");
+          "draining an OSD needs a newer version of Troupe than some of the registered nodes run");
     }
     if (state.draining().contains(node) == drains) {
       return Result.ok(Optional.empty());
@@ -339,7 +339,7 @@ final class DirectoryCore {
     return drains && tooWide.isPresent()
         ? Result.failed(
             Errno.EINVAL,
-            "new files of volume %s need %d OSDs, and only %d others are there: start one more first"
+            "new files of volume %s need %d OSDs, and only %d others are available: start another OSD first"
                 .formatted(tooWide.get().name(), tooWide.get().policy().striping().width(), left))
         : Result.ok(Optional.of(next));
   }
@@ -484,7 +484,8 @@ final class DirectoryCore {
       return Result.failed(Errno.EEXIST, "volume " + name + " exists");
     }
     if (isBusy(state)) {
-      return Result.failed(Errno.EAGAIN, MAX_UNDER_WAY + " volumes are being made or removed");
+      return Result.failed(
+          Errno.EAGAIN, MAX_UNDER_WAY + " volumes are already being created or removed");
     }
     // The same check as in file placement: a volume in which no file can be created is useless.
     int width = policy.striping().width();
@@ -493,7 +494,8 @@ final class DirectoryCore {
       long registered = state.services().stream().filter(s -> s.has(Role.OSD)).count();
       return Result.failed(
           registered < width ? Errno.EINVAL : Errno.EAGAIN,
-          "width %d needs as many OSDs, online are %d of %d".formatted(width, online, registered));
+          "width %d needs as many OSDs, but only %d of %d are online"
+              .formatted(width, online, registered));
     }
     Result<VolumeRecord> planned =
         PartitionPlan.partitions(state, metadataReplicas, partitions, heard(state, Role.MRC, now))
@@ -531,7 +533,7 @@ final class DirectoryCore {
       long registered = state.services().stream().filter(s -> s.has(Role.OSD)).count();
       return Result.failed(
           registered < replicas ? Errno.EINVAL : Errno.EAGAIN,
-          "%d replicas need as many OSDs, online are %d of %d"
+          "%d replicas need as many OSDs, but only %d of %d are online"
               .formatted(replicas, online.size(), registered));
     }
     return Result.ok(

@@ -63,7 +63,7 @@ public final class DirectoryGroup implements Tenure {
   private CommitRoute route() {
     Group g = group;
     return g == null
-        ? GroupRoute.closed("this node does not take part in the DIR now")
+        ? GroupRoute.closed("this node is not an active DIR member")
         : new GroupRoute(g);
   }
 

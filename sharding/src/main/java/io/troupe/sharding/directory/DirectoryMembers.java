@@ -48,7 +48,7 @@ record DirectoryMembers(List<NodeId> nodes, boolean formed) {
             && parts.getFirst().equals(VERSION)
             && List.of("formed", "agreed").contains(parts.get(1));
     if (!known) {
-      throw new IllegalArgumentException("not the nodes of a directory: " + text);
+      throw new IllegalArgumentException("invalid DIR member list: " + text);
     }
     return new DirectoryMembers(
         Stream.of(parts.get(2).split(",", -1)).map(NodeId::of).toList(),

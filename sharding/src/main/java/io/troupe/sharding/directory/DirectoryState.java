@@ -126,12 +126,13 @@ public record DirectoryState(
   /** Changes a volume's durability; empty if it is unchanged. */
   Result<Optional<DirectoryState>> changed(String name, MetadataDurability durability) {
     return changed(
-        name, Protocol.DURABILITY, "to change the durability", policy -> policy.with(durability));
+        name, Protocol.DURABILITY, "changing the durability", policy -> policy.with(durability));
   }
 
   /** Switches a volume's feature on or off; empty if it is unchanged. */
   Result<Optional<DirectoryState>> changed(String name, VolumeFeature feature, boolean isOn) {
-    return changed(name, Protocol.GRANTS, "that", policy -> policy.with(feature, isOn));
+    return changed(
+        name, Protocol.GRANTS, "changing this feature", policy -> policy.with(feature, isOn));
   }
 
   private Result<Optional<DirectoryState>> changed(

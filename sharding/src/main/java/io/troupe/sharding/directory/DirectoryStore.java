@@ -32,13 +32,13 @@ public final class DirectoryStore {
           .known()
           .map(
               members ->
-                  "the DIR that this node knows has a log, and is on the nodes %s: start it"
+                  "this node belongs to a replicated DIR on the nodes %s: start it"
                           .formatted(members.nodes())
                       + " with the troupe.directory.replicas of the others, 3 if there are none");
     }
     return read(system).filter(DirectoryCore::isTooLargeForSeveral).isPresent()
         ? Optional.of(
-            "this node's directory is too large for a log: start it with"
+            "this node's DIR catalog is too large to replicate: start it with"
                 + " troupe.directory.replicas = 1")
         : Optional.empty();
   }
@@ -82,7 +82,7 @@ public final class DirectoryStore {
           .value()
           .map(DirectoryState::read);
     } catch (CompletionException e) {
-      throw new IllegalStateException("cannot read this node's directory", e);
+      throw new IllegalStateException("cannot read this node's DIR state", e);
     }
   }
 }

@@ -82,18 +82,18 @@ final class Founding {
   private Next follow(Optional<DirectoryMembers> mine, DirectoryMembers told) {
     if (mine.isPresent() && (!told.formed() || isAlone(mine.get()))) {
       return new Next.Refuse(
-          "the DIR of this cluster is on the nodes %s, but this one knows another on %s"
+          "the DIR of this cluster is on the nodes %s, but this node belongs to another DIR on %s"
               .formatted(names(told.nodes()), names(mine.get().nodes())));
     }
     if (told.formed()) {
       DirectoryMembers others = DirectoryMembers.others(told.nodes(), self);
       return others.nodes().isEmpty()
-          ? new Next.Refuse("this node kept the DIR alone, and has lost it")
+          ? new Next.Refuse("this node was the only DIR member and has lost its DIR state")
           : new Next.Write(others);
     }
     return told.nodes().contains(self)
         ? new Next.Write(told)
-        : new Next.Wait("the DIR to begin on the nodes " + names(told.nodes()));
+        : new Next.Wait("the DIR to start on the nodes " + names(told.nodes()));
   }
 
   private boolean isAlone(DirectoryMembers mine) {
@@ -122,7 +122,7 @@ final class Founding {
           missing == 1 ? "one more node with role dir" : missing + " more nodes with role dir");
     }
     if (!present.stream().allMatch(n -> n.equals(self) || heard.containsKey(n))) {
-      return new Next.Wait("word of the other nodes with role dir");
+      return new Next.Wait("a reply from the other nodes with role dir");
     }
     if (present.size() > replicas) {
       return new Next.Refuse(
@@ -138,9 +138,9 @@ final class Founding {
   }
 
   private static final String SECOND =
-      "the nodes with role dir have an empty directory and would give the cluster that they joined"
+      "the nodes with role dir have no DIR state and would give the cluster that they joined"
           + " a second catalog; start the nodes that hold the DIR instead, or, if there has"
-          + " never been one, these once with -Dtroupe.directory.create=true";
+          + " never been one, start these nodes once with -Dtroupe.directory.create=true";
 
   private static Set<NodeId> sorted(Collection<NodeId> nodes) {
     Set<NodeId> sorted = new TreeSet<>(java.util.Comparator.comparing(NodeId::toString));

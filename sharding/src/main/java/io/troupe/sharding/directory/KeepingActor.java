@@ -105,8 +105,8 @@ final class KeepingActor {
       context
           .getLog()
           .warn(
-              "event=waits detail=\"the DIR is on the nodes {}; this one keeps it when it is"
-                  + " taken in: troupe directory replace OLD {}, or troupe directory add {}\"",
+              "event=waits detail=\"the DIR is on the nodes {}; this node becomes a member when it is"
+                  + " added: troupe directory replace OLD {}, or troupe directory add {}\"",
               known,
               self,
               self);
@@ -190,8 +190,8 @@ final class KeepingActor {
       context
           .getLog()
           .warn(
-              "event=replaced detail=\"the DIR is on the nodes {} now, and what this one has"
-                  + " of it is removed; it can be taken in again, or started without role dir\"",
+              "event=replaced detail=\"the DIR is on the nodes {} now, and this node's replica"
+                  + " is being removed; add the node again, or start it without role dir\"",
               keepers.members());
     }
     run(

@@ -41,7 +41,7 @@ final class PartitionMembers {
       return Result.failed(Errno.ENOENT, "no partition " + name);
     }
     if (volume.get().state() != VolumeRecord.State.ACTIVE) {
-      return Result.failed(Errno.EAGAIN, "volume " + volumeName + " is not in use");
+      return Result.failed(Errno.EAGAIN, "volume " + volumeName + " is not active");
     }
     return changed(state, "partition " + name, Role.MRC, partition.get(), change, online)
         .map(changed -> changed.map(p -> state.with(volume.get().with(number, p))));
@@ -57,7 +57,7 @@ final class PartitionMembers {
     if (state.keepers().isEmpty()) {
       return Result.failed(
           Errno.EINVAL,
-          "one node keeps the DIR, without a log that others could follow; start it anew"
+          "the DIR is not replicated; restart its node"
               + " with troupe.directory.replicas = 3 first");
     }
     return changed(state, "the DIR", Role.DIR, state.keepers().get(), change, online)
@@ -88,20 +88,20 @@ final class PartitionMembers {
   private static Result<List<NodeId>> possible(
       String what, List<NodeId> nodes, Predicate<NodeId> online, Predicate<NodeId> isVacancy) {
     if (nodes.isEmpty()) {
-      return Result.failed(Errno.EINVAL, "nobody else keeps " + what);
+      return Result.failed(Errno.EINVAL, "cannot remove the last member of " + what);
     }
     if (nodes.size() > DirectoryCore.MAX_METADATA_REPLICAS) {
       return Result.failed(
           Errno.EINVAL,
-          "at most %d nodes keep %s".formatted(DirectoryCore.MAX_METADATA_REPLICAS, what));
+          "at most %d nodes can be members of %s"
+              .formatted(DirectoryCore.MAX_METADATA_REPLICAS, what));
     }
     long there = nodes.stream().filter(online).count();
     return 2 * there > nodes.stream().filter(isVacancy.negate()).count()
         ? Result.ok(nodes)
         : Result.failed(
             Errno.EAGAIN,
-            "of those who would keep %s only %d of %d are online"
-                .formatted(what, there, nodes.size()));
+            "%s would have only %d of %d members online".formatted(what, there, nodes.size()));
   }
 
   private static Result<List<NodeId>> wanted(
@@ -119,14 +119,14 @@ final class PartitionMembers {
       case PartitionChange.Remove(NodeId node) -> next.remove(node);
       case PartitionChange.Replace(NodeId node, NodeId by) -> {
         if (!next.remove(node) && !next.contains(by)) {
-          return Result.failed(Errno.EINVAL, "node " + node + " does not keep " + what);
+          return Result.failed(Errno.EINVAL, "node " + node + " is not a member of " + what);
         }
         return joining(state, role, next, by, online);
       }
       case PartitionChange.MoveMaster(NodeId to) -> {
         if (!before.members().contains(to)) {
           return Result.failed(
-              Errno.EINVAL, "node " + to + " does not keep " + what + "; add it first");
+              Errno.EINVAL, "node " + to + " is not a member of " + what + "; add it first");
         }
         if (!online.test(to)) {
           return offline(to);

@@ -68,7 +68,7 @@ final class PartitionPlan {
       long registered = state.services().stream().filter(s -> s.has(Role.MRC)).count();
       return Result.failed(
           registered < metadataReplicas && registered > 0 ? Errno.EINVAL : Errno.EAGAIN,
-          "%d metadata replicas need as many MRCs, online are %d of %d"
+          "%d metadata replicas need as many MRCs, but only %d of %d are online"
               .formatted(metadataReplicas, members.size(), registered));
     }
     return Result.ok(members.stream().map(ServiceRecord::node).toList());

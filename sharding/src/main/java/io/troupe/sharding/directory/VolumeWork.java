@@ -58,7 +58,8 @@ final class VolumeWork {
             timers -> {
               timers.startSingleTimer(
                   Result.failed(
-                      Errno.ETIMEDOUT, "it did not answer within " + LIMIT.toSeconds() + " s"),
+                      Errno.ETIMEDOUT,
+                      "the partition did not answer within " + LIMIT.toSeconds() + " s"),
                   LIMIT);
               return Behaviors.receiveMessage(
                   result -> {

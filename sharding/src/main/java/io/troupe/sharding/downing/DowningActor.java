@@ -178,7 +178,9 @@ final class DowningActor {
     List<NodeId> keepers = registry.keepers();
     if (rule.isExpelledBy(
         by, peers(cluster, registry, new HashMap<>()), directories(cluster, keepers))) {
-      context.getLog().error("event=taken-out by={}; this node ends", by.hostPort());
+      context
+          .getLog()
+          .error("event=taken-out by={}; this node was evicted and is stopping", by.hostPort());
       cluster.down(cluster.selfAddress());
     }
   }

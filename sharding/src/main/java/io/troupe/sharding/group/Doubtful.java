@@ -93,9 +93,9 @@ public final class Doubtful implements Extension {
       groups.clear();
     } else if (!groups.isEmpty()) {
       LOG.warn(
-          "event=repaired-store groups={} detail=\"a repair gave up a part of what this node keeps"
-              + " together with others: it gets that anew from them, as soon as they serve. If most"
-              + " of them are lost, too, start this node once with {} = true: it goes on with what"
+          "event=repaired-store groups={} detail=\"a repair dropped part of this node's replicated"
+              + " state, which it will recover from the other members once they serve. If most"
+              + " of them are lost, too, start this node once with {} = true: it continues with what"
               + " is left, and the last changes may be missing\"",
           groups.size(),
           TRUST);
@@ -196,7 +196,9 @@ public final class Doubtful implements Extension {
       store.resolveLosses(INDICES, losses);
       store.resolveLosses("", lossesOfState);
     } catch (IOException e) {
-      LOG.warn("event=losses-not-resolved detail=\"the next start joins groups anew\"", e);
+      LOG.warn(
+          "event=losses-not-resolved detail=\"the node will rejoin its groups at the next start\"",
+          e);
     }
   }
 

@@ -170,7 +170,7 @@ final class Arrival {
       alone = nowNanos;
       return isEarlierSelfGone()
           ? new Next.Join(members)
-          : new Next.Look("the node's earlier self");
+          : new Next.Look("the node's previous process to stop");
     }
     return self.mayBegin() ? begin(nowNanos) : new Next.Look(missing());
   }
@@ -215,7 +215,7 @@ final class Arrival {
                 || n.stage() == Stage.JOINS
                 || (n.stage() == Stage.MAY_BEGIN && isLower && !announced);
         if (goesFirst) {
-          return new Next.Look(address + " to begin the cluster");
+          return new Next.Look(address + " to bootstrap the cluster");
         }
       }
       allAsked &= who != null;
@@ -265,9 +265,9 @@ final class Arrival {
       case Found.NoSuchHost n -> "(the name has no address)";
       case Found.NoWay n -> "(cannot be reached)";
       case Found.Nobody n -> "(no process listens there)";
-      case Found.Silence s -> "(is no node, or stands still)";
-      case Found.Node n when isOther(n) -> "(is of another cluster)";
-      case Found.Node n -> n.isMember() ? "(is a member)" : "(looks for members itself)";
+      case Found.Silence s -> "(is not a Troupe node, or hangs)";
+      case Found.Node n when isOther(n) -> "(belongs to another cluster)";
+      case Found.Node n -> n.isMember() ? "(is a member)" : "(is also waiting to join)";
     };
   }
 }

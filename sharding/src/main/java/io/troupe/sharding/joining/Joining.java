@@ -186,7 +186,7 @@ public final class Joining {
           "node={} event=waits-for-its-cluster for=\"{}\" hint=\"{}\"",
           settings.node(),
           what,
-          "where these are lost for good, stop one of the nodes that wait and start it without"
+          "if these nodes are permanently lost, stop one of the waiting nodes and start it without"
               + " --seed and --join");
     }
   }

@@ -107,7 +107,7 @@ final class Exchange implements AutoCloseable {
         channel) {
       while (channel.isOpen()) {
         if (readable.select(key -> {}, SILENCE_MILLIS) == 0) {
-          throw new IOException("nothing came for " + SILENCE_MILLIS + " ms");
+          throw new IOException("no data received for " + SILENCE_MILLIS + " ms");
         }
         List<byte[]> messages = frames.read(channel);
         if (!messages.isEmpty()) {

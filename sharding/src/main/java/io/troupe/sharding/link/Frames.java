@@ -64,7 +64,7 @@ final class Frames {
    */
   List<byte[]> read(ReadableByteChannel from) throws IOException {
     if (from.read(came.clear()) < 0) {
-      throw new EOFException("the other side has closed");
+      throw new EOFException("the peer closed the connection");
     }
     List<byte[]> found = new ArrayList<>();
     wire.receive(came.flip(), plain -> take(plain, found));

@@ -86,7 +86,7 @@ final class Incoming implements Listener.Taken {
 
   private void greet(byte[] message) throws IOException {
     if (message.length != Long.BYTES || ByteBuffer.wrap(message).getLong() != secret) {
-      throw new IOException("somebody who was not invited");
+      throw new IOException("the peer sent a wrong link secret");
     }
     greeted = true;
     wire.send(ByteBuffer.wrap(new byte[] {READS}));

@@ -144,7 +144,7 @@ final class LinkWriter implements AutoCloseable {
       channel.register(writable, SelectionKey.OP_WRITE);
       while (writeSome()) {
         if (writable.select(STALL_MILLIS) == 0) {
-          throw new IOException("nothing was taken for " + STALL_MILLIS + " ms");
+          throw new IOException("the peer accepted no data for " + STALL_MILLIS + " ms");
         }
         writable.selectedKeys().clear();
       }

@@ -58,7 +58,7 @@ final class Listener implements AutoCloseable {
   static Listener open(String host, int mostAtOnce, Taker taker) throws IOException {
     InetSocketAddress address = new InetSocketAddress(host, 0);
     if (address.isUnresolved()) {
-      throw new IOException(host + " has no address here");
+      throw new IOException(host + " cannot be resolved");
     }
     ServerSocketChannel server = ServerSocketChannel.open();
     try {

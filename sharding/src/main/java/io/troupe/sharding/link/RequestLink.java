@@ -227,7 +227,7 @@ public final class RequestLink implements AutoCloseable {
   private void fail(long number) {
     CompletableFuture<byte[]> asked = unanswered.remove(number);
     if (asked != null) {
-      asked.completeExceptionally(new IOException("the connection is over"));
+      asked.completeExceptionally(new IOException("the connection is closed"));
     }
   }
 
@@ -237,7 +237,7 @@ public final class RequestLink implements AutoCloseable {
 
   private void ended() {
     over = true;
-    greeted.completeExceptionally(new IOException("the connection is over"));
+    greeted.completeExceptionally(new IOException("the connection is closed"));
     unanswered.keySet().forEach(this::fail);
   }
 

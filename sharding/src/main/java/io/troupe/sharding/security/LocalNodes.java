@@ -179,7 +179,7 @@ public final class LocalNodes {
     }
     if (file.isEmpty()) {
       throw new IOException(
-          "%s is %s, and there is no key: troupe client create makes one, --key or %s names it"
+          "%s is %s, and there is no key: create one with troupe client create, and pass it with --key or %s"
               .formatted(Mode.KEY, mode.label(), KeyFile.KEY));
     }
     Key key = file.get().read();

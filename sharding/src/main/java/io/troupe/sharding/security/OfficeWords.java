@@ -47,7 +47,7 @@ public final class OfficeWords {
     DataInputStream in = new DataInputStream(new BufferedInputStream(from));
     int count = in.readInt();
     if (count < 1 || count > most) {
-      throw new IOException(count + " words");
+      throw new IOException(count + " is not a valid number of fields");
     }
     List<String> words = new ArrayList<>();
     while (words.size() < count) {
@@ -70,7 +70,7 @@ public final class OfficeWords {
     try {
       return new Key(pair.getPrivate(), Pem.certificates(chain));
     } catch (GeneralSecurityException e) {
-      throw new IOException("the certificate that came cannot be read: " + e.getMessage(), e);
+      throw new IOException("cannot parse the issued certificate: " + e.getMessage(), e);
     }
   }
 }

@@ -34,13 +34,13 @@ public final class Offices {
     try (Call call = Call.to(office, trust, own, LIMIT)) {
       call.socket().startHandshake();
       if (trust.bearer().filter(Bearer::hasAuthority).isEmpty()) {
-        throw new IOException("who answers there is no node with role dir");
+        throw new IOException("the peer is not a node with role dir");
       }
       OfficeWords.write(List.of(words), call.socket().getOutputStream());
       answer = OfficeWords.read(call.socket().getInputStream(), MOST_WORDS);
     } catch (IOException e) {
       throw new IOException(
-          "no answer of the office at %s: %s"
+          "no reply from the certificate authority at %s: %s"
               .formatted(office, trust.refusal().orElseGet(() -> why(e))),
           e);
     }
@@ -52,8 +52,8 @@ public final class Offices {
 
   private static String why(IOException e) {
     return switch (e) {
-      case ConnectException c -> "nobody listens; its node has ended, or was started anew since";
-      case EOFException f -> "it has hung up";
+      case ConnectException c -> "connection refused; its node has stopped or restarted";
+      case EOFException f -> "the peer closed the connection";
       case SSLException s -> Causes.of(s).orElse(String.valueOf(s.getMessage()));
       default -> String.valueOf(e.getMessage());
     };

@@ -80,7 +80,7 @@ public final class Probe {
         tls.setSSLParameters(Trust.parameters());
         tls.startHandshake();
       }
-      throw new IllegalStateException(hostPort + " was believed without an authority");
+      throw new IllegalStateException(hostPort + " was trusted without a certificate authority");
     } catch (IOException e) {
       if (trust.refusal().isPresent()) {
         return new Seen.Closed(List.copyOf(shown));
@@ -90,7 +90,7 @@ public final class Probe {
         case UnknownHostException u -> new Seen.Nobody("the name has no address", false);
         case ConnectException c -> new Seen.Nobody("no process listens there", false);
         case SocketTimeoutException t when isThere ->
-            new Seen.Nobody("is no node, or stands still", true);
+            new Seen.Nobody("is not a Troupe node, or hangs", true);
         default -> isThere ? new Seen.Open() : new Seen.Nobody("cannot be reached", false);
       };
     }
@@ -115,7 +115,7 @@ public final class Probe {
   public static Optional<String> whyRefused(String hostPort, Security security, String withoutKey) {
     if (security.key().isEmpty()) {
       return look(hostPort) instanceof Seen.Closed
-          ? Optional.of(hostPort + " lets nobody in without a key; " + withoutKey)
+          ? Optional.of(hostPort + " refuses connections without a key; " + withoutKey)
           : Optional.empty();
     }
     Trust trust = security.trust();
@@ -129,7 +129,7 @@ public final class Probe {
       return Optional.empty();
     } catch (IOException e) {
       if (trust.refusal().isPresent()) {
-        return Optional.of(hostPort + " is not believed: " + trust.refusal().get());
+        return Optional.of(hostPort + " is not trusted: " + trust.refusal().get());
       }
       if (trust.hasAdmitted()) {
         return Optional.of("at " + hostPort + " " + Causes.NOT_TAKEN);
@@ -142,7 +142,7 @@ public final class Probe {
               hostPort
                   + " has not answered with TLS, and this process has the key of "
                   + security.key().orElseThrow()
-                  + ": is it of that cluster?")
+                  + ": does the node belong to that cluster?")
           : Optional.empty();
     }
   }

@@ -311,7 +311,7 @@ final class DirectoryCoreTest {
     Result<VolumeRecord> plan = plan("a", 2);
 
     assertThat(errno(plan)).isEqualTo(Errno.EAGAIN);
-    assertThat(((Result.Failed<?>) plan).detail()).contains("online are 1 of 2");
+    assertThat(((Result.Failed<?>) plan).detail()).contains("only 1 of 2 are online");
   }
 
   @Test

@@ -83,7 +83,7 @@ final class FoundingTest {
     assertThat(next(agreed(A, B, C), ALL))
         .isInstanceOfSatisfying(
             Founding.Next.Refuse.class,
-            r -> assertThat(r.why()).contains("but this one knows another on"));
+            r -> assertThat(r.why()).contains("but this node belongs to another DIR on"));
   }
 
   @Test

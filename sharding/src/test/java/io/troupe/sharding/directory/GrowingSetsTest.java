@@ -210,8 +210,12 @@ final class GrowingSetsTest {
     run(2, 10);
 
     assertThat(core.sets(state, 4, 1, now))
-        .isEqualTo(Result.failed(Errno.EINVAL, "4 replicas need as many OSDs, online are 2 of 3"));
+        .isEqualTo(
+            Result.failed(
+                Errno.EINVAL, "4 replicas need as many OSDs, but only 2 of 3 are online"));
     assertThat(core.sets(state, 3, 1, now))
-        .isEqualTo(Result.failed(Errno.EAGAIN, "3 replicas need as many OSDs, online are 2 of 3"));
+        .isEqualTo(
+            Result.failed(
+                Errno.EAGAIN, "3 replicas need as many OSDs, but only 2 of 3 are online"));
   }
 }

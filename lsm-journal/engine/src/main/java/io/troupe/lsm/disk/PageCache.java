@@ -23,7 +23,7 @@ public final class PageCache {
     for (long at = from; at < to; at += piece.limit()) {
       piece.clear().limit((int) Math.min(piece.capacity(), to - at));
       if (file.read(at, piece) != piece.limit()) {
-        throw new IOException("a file became shorter while it was read");
+        throw new IOException("a file was truncated while it was being read");
       }
       file.write(at, piece.flip());
     }

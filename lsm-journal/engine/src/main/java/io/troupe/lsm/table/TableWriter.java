@@ -145,7 +145,7 @@ public final class TableWriter implements Closeable {
    */
   public void addRange(byte[] from, byte[] toExclusive, long sequence) {
     if (Arrays.compareUnsigned(from, toExclusive) >= 0) {
-      throw new IllegalArgumentException("a range that is empty");
+      throw new IllegalArgumentException("the range is empty");
     }
     ranges.add(new RangeTombstone(from, toExclusive, sequence));
     noteSequence(sequence);
@@ -167,7 +167,7 @@ public final class TableWriter implements Closeable {
    */
   public TableMeta finish() throws IOException {
     if (entries == 0 && ranges.isEmpty()) {
-      throw new IllegalStateException("a table has at least one entry or range");
+      throw new IllegalStateException("a table must have at least one entry or range tombstone");
     }
     if (entries > 0) {
       finishBlock();

@@ -82,7 +82,8 @@ public final class Dump {
 
   private void run(Consumer<Finding> skipped) throws IOException {
     Version version =
-        Manifest.load(disk).orElseThrow(() -> new IOException("there is no store in there"));
+        Manifest.load(disk)
+            .orElseThrow(() -> new IOException("there is no store in the directory"));
     for (Index index : version.indices()) {
       names.put(index.id(), index.name());
     }

@@ -105,7 +105,8 @@ public final class Repair {
       losses.addAll(RepairWork.run(disk, plan, shelf));
       notes.addAll(plan.notes());
     }
-    throw new IOException("after the repair the store does not verify; what there was is kept");
+    throw new IOException(
+        "the store still fails verification after the repair; the original files are preserved");
   }
 
   private static RepairPlan plan(Disk disk, Set<String> broken, Map<Integer, String> names)
@@ -133,7 +134,7 @@ public final class Repair {
     }
     if (disk.list().stream().noneMatch(name -> name.endsWith(".sst"))
         && WalReplay.segments(disk).isEmpty()) {
-      throw new IOException("there is no store in there");
+      throw new IOException("there is no store in the directory");
     }
     return RebuildPlanner.plan(disk, broken, below, names);
   }

@@ -37,7 +37,8 @@ public record Stats(List<Level> levels, long segments, long flushedSequence, lon
     Closeable lock = disk.lock();
     try (lock) {
       Version version =
-          Manifest.load(disk).orElseThrow(() -> new IOException("there is no store in there"));
+          Manifest.load(disk)
+              .orElseThrow(() -> new IOException("there is no store in the directory"));
       List<Level> levels = new ArrayList<>();
       for (Index index : version.indices()) {
         for (int level = 0; level < Version.LEVELS; level++) {

@@ -208,7 +208,7 @@ public final class Manifest implements Closeable {
       file.write(position, bytes);
       file.force();
     } catch (NoSpaceException e) {
-      throw new IOException("no space for an edit where zeros had been written", e);
+      throw new IOException("disk full while writing an edit to preallocated manifest space", e);
     }
     position += length;
     edits++;

@@ -81,7 +81,7 @@ final class SegmentReader {
           WalFormat.FrameHeader later = frame(at);
           if (later != null && later.durable() > (lastRead < 0 ? later.start() - 1 : lastRead)) {
             throw new CorruptionException(
-                name, end, "a frame does not verify, and one behind it shows that it was durable");
+                name, end, "a frame is corrupt, and a later frame shows that it was durable");
           }
           looked = at; // the window may have moved
         }
@@ -118,7 +118,7 @@ final class SegmentReader {
       int read = from.read(offset + before, window);
       window.limit(before + Math.max(0, read));
       if (read <= 0) {
-        throw new IOException(name + " became shorter while it was read");
+        throw new IOException(name + " was truncated while it was being read");
       }
     }
     window.position(0);

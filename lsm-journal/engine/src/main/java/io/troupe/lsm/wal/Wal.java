@@ -115,7 +115,7 @@ public final class Wal implements AutoCloseable {
     try {
       segment.file().write(position, frame);
     } catch (NoSpaceException e) {
-      throw new IOException("no space for a frame where zeros had been written", e);
+      throw new IOException("disk full while writing a frame to a preallocated log segment", e);
     }
     position += bytes;
     written = lastSequence;
@@ -159,7 +159,7 @@ public final class Wal implements AutoCloseable {
       try {
         segment.file().force();
       } catch (NoSpaceException e) {
-        throw new IOException("no space at the sync of a segment that had been filled", e);
+        throw new IOException("disk full while syncing a preallocated log segment", e);
       }
       durable = written;
       writtenOut = position & -PAGE_BYTES;
@@ -182,7 +182,7 @@ public final class Wal implements AutoCloseable {
       segment.file().write(position, frame);
       segment.file().force();
     } catch (NoSpaceException e) {
-      throw new IOException("no space for a frame where zeros had been written", e);
+      throw new IOException("disk full while writing a frame to a preallocated log segment", e);
     }
     position += SEAL_BYTES;
   }

@@ -165,10 +165,7 @@ public final class WalReplay {
             throw new CorruptionException(
                 here ? name : brokenFile,
                 here ? offset : brokenAt,
-                "the batches from "
-                    + (last + 1)
-                    + " on are expected, the log goes on with "
-                    + first);
+                "expected batch " + (last + 1) + ", but the log continues with " + first);
           }
           end = first + frame.count() - 1;
           read = end;

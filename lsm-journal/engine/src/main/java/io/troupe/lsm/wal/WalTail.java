@@ -41,7 +41,7 @@ public final class WalTail implements Closeable {
     private static final long serialVersionUID = 1;
 
     GoneException(long sequence, long oldest) {
-      super("the log starts at batch " + oldest + ", and batch " + sequence + " was to be read");
+      super("the log starts at batch " + oldest + ", and batch " + sequence + " was requested");
     }
   }
 
@@ -135,7 +135,7 @@ public final class WalTail implements Closeable {
       OptionalLong behind = segments.after(number);
       if (behind.isEmpty()) {
         throw new CorruptionException(
-            WalFormat.fileName(number), offset, "batch " + next + " does not verify");
+            WalFormat.fileName(number), offset, "batch " + next + " is corrupt");
       }
       open(behind.getAsLong());
       return;
@@ -144,7 +144,7 @@ public final class WalTail implements Closeable {
       throw new CorruptionException(
           WalFormat.fileName(number),
           offset,
-          "the frame starts at batch " + found.firstSequence() + ", expected is " + next);
+          "the frame starts at batch " + found.firstSequence() + ", expected " + next);
     }
     frame = found;
     batch = 0;

@@ -121,7 +121,8 @@ final class Applier {
           reading = false;
           if (found.isEmpty()) {
             thread.fail(
-                new IllegalStateException("entry " + from + " is committed, but not there"));
+                new IllegalStateException(
+                    "entry " + from + " is committed, but missing from the log"));
           } else if (paused) {
             step();
           } else {

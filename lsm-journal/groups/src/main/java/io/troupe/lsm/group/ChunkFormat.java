@@ -64,7 +64,7 @@ final class ChunkFormat {
       }
       byte[] key = scan.bytes(keyLength);
       if (!ranges.ranges().get(range).range().contains(key)) {
-        throw scan.malformed("key that is not of range " + range);
+        throw scan.malformed("key outside range " + range);
       }
       batch.put(indices.get(range), key, scan.bytes(valueLength));
     }

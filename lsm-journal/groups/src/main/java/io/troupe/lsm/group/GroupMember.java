@@ -427,20 +427,21 @@ public final class GroupMember implements AutoCloseable {
 
   private CompletionStage<Long> propose(LogEntry.Content content, long bytes) {
     if (thread.hasEnded()) {
-      return refused(ProposalException.Kind.ENDED, "the member has ended");
+      return refused(ProposalException.Kind.ENDED, "the member has stopped");
     }
     if (!isServing()) {
       return refused(ProposalException.Kind.NOT_MASTER, settings.self() + " is not the master");
     }
     if (Intake.grows(content) && !hasRoom()) {
       return refused(
-          ProposalException.Kind.NO_SPACE, "the disk is nearly full, or those of a majority");
+          ProposalException.Kind.NO_SPACE,
+          "the disk is nearly full on the master or on a majority of the members");
     }
     if (proposals.count() >= settings.proposals()
         || proposals.bytes() + bytes > settings.proposalBytes()) {
       return refused(
           ProposalException.Kind.OVERLOADED,
-          proposals.count() + " proposals of " + proposals.bytes() + " bytes are under way");
+          proposals.count() + " proposals of " + proposals.bytes() + " bytes are already pending");
     }
     CompletableFuture<Long> done = proposals.offer(content, bytes);
     guarded(() -> input(new LogInput.Propose(content)));
@@ -534,7 +535,7 @@ public final class GroupMember implements AutoCloseable {
         core.committed(),
         new ProposalException(
             ProposalException.Kind.UNKNOWN,
-            settings.self() + " stopped serving before it was known"));
+            settings.self() + " stopped serving before the outcome was known"));
     service.end();
   }
 
@@ -547,7 +548,7 @@ public final class GroupMember implements AutoCloseable {
     thread.end();
     sender.close();
     proposals.end(
-        new ProposalException(ProposalException.Kind.UNKNOWN, "the member has ended: " + why));
+        new ProposalException(ProposalException.Kind.UNKNOWN, "the member has stopped: " + why));
     service.end();
   }
 }

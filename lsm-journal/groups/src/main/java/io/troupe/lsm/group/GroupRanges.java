@@ -28,7 +28,7 @@ public record GroupRanges(List<Owned> ranges) {
     }
     for (Owned owned : ranges) {
       if (owned.index().startsWith(LogStore.RESERVED)) {
-        throw new IllegalArgumentException("index " + owned.index() + " is not for groups");
+        throw new IllegalArgumentException("index " + owned.index() + " is reserved");
       }
     }
   }

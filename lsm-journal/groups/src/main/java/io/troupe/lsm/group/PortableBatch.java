@@ -48,7 +48,7 @@ final class PortableBatch {
   static byte[] encode(WriteBatch batch, GroupRanges ranges) {
     if (batch.isConditional()) {
       throw new IllegalArgumentException(
-          "a batch that expects something cannot be replicated: decide it before");
+          "a conditional batch cannot be replicated: check what it expects before proposing it");
     }
     var writer = new Encoder(ranges);
     batch.visit(writer);
@@ -111,7 +111,7 @@ final class PortableBatch {
       String name = scan.text(scan.u8());
       if (names.contains(name)
           || ranges.ranges().stream().noneMatch(owned -> owned.index().equals(name))) {
-        throw scan.malformed("index '" + name + "' twice, or not of the group");
+        throw scan.malformed("index '" + name + "' is listed twice or not owned by the group");
       }
       names.add(name);
     }
@@ -136,13 +136,13 @@ final class PortableBatch {
       }
       byte[] to = scan.bytes(valueLength);
       if (Arrays.compareUnsigned(key, to) >= 0 || !ranges.owns(name, key, to)) {
-        throw scan.malformed("range that is empty or not of the group");
+        throw scan.malformed("range is empty or not owned by the group");
       }
       visitor.deleteRange(index, key, to);
       return;
     }
     if (!ranges.owns(name, key)) {
-      throw scan.malformed("key that is not of the group");
+      throw scan.malformed("key not owned by the group");
     }
     switch (kind) {
       case PUT -> visitor.put(index, key, scan.bytes(valueLength));

@@ -98,7 +98,7 @@ final class Scan {
 
   private void need(int length) {
     if (bytes.remaining() < length) {
-      throw malformed("ends, " + length + " bytes were expected");
+      throw malformed("truncated, " + length + " bytes were expected");
     }
   }
 }

@@ -48,7 +48,7 @@ final class StateFormat {
   }
 
   static StateAt place(byte[] bytes) {
-    Scan scan = versioned("place in the log", bytes);
+    Scan scan = versioned("log position", bytes);
     var position = new Position(scan.number(), scan.number());
     return new StateAt(position, membership(scan));
   }
@@ -84,7 +84,7 @@ final class StateFormat {
         throw scan.malformed("a voter without a name");
       }
       if (!voters.add(new MemberId(scan.text(length)))) {
-        throw scan.malformed("a voter twice");
+        throw scan.malformed("duplicate voter");
       }
     }
     scan.end();

@@ -141,7 +141,12 @@ final class LogState {
     long from = fresh.getFirst().index();
     if (from <= committed) {
       throw new IllegalStateException(
-          "entry " + from + " is to be replaced, committed is " + committed + ", at " + self);
+          "entry "
+              + from
+              + " would be overwritten, but the commit index is "
+              + committed
+              + ", at "
+              + self);
     }
     outline.truncate(from);
     durable = Math.min(durable, from - 1);
@@ -187,7 +192,8 @@ final class LogState {
   /** Entries up to an index, which are applied, were dropped. */
   void compact(long index) {
     if (index > committed) {
-      throw new IllegalArgumentException("drop up to " + index + ", committed is " + committed);
+      throw new IllegalArgumentException(
+          "cannot trim up to " + index + ", the commit index is " + committed);
     }
     if (index > outline.base().index()) {
       outline.compact(index);

@@ -345,7 +345,7 @@ final class Master {
       return Optional.empty();
     }
     if (state.outline.membershipIndex() > state.committed()) {
-      return Optional.of("another change of the membership is under way");
+      return Optional.of("another membership change is in progress");
     }
     if (!membership.isNextTo(state.outline.membership())) {
       return Optional.of("a membership changes by one voter at a time");

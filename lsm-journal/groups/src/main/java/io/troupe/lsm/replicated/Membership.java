@@ -16,7 +16,7 @@ public record Membership(int view, Set<MemberId> voters) {
 
   public Membership {
     if (voters.isEmpty() || view < 0) {
-      throw new IllegalArgumentException("no membership has view " + view + " of " + voters);
+      throw new IllegalArgumentException("invalid membership: view " + view + " of " + voters);
     }
     voters = Collections.unmodifiableSet(new TreeSet<>(voters)); // in the same order everywhere
   }

@@ -118,7 +118,8 @@ public final class Outline {
   /** Removes the entries from an index on. */
   void truncate(long from) {
     if (from <= base.index()) {
-      throw new IllegalArgumentException("cut at " + from + ", base is " + base.index());
+      throw new IllegalArgumentException(
+          "cannot truncate at " + from + ", base is " + base.index());
     }
     last = Math.min(last, from - 1);
     runs.removeIf(run -> run.from() >= from);

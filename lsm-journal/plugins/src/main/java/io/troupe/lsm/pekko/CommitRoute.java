@@ -26,7 +26,7 @@ public interface CommitRoute {
    */
   default CompletionStage<Long> commit(WriteBatch batch, long epoch) {
     return CompletableFuture.failedFuture(
-        new UnsupportedOperationException("this route does not know epochs"));
+        new UnsupportedOperationException("this route does not support epochs"));
   }
 
   /**

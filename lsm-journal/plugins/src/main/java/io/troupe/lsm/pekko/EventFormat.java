@@ -51,7 +51,7 @@ final class EventFormat {
     size += (long) metadata.length + bytes.length;
     if (size > WriteBatch.MAX_VALUE_BYTES || tags.size() > 0xFFFF) {
       throw new IllegalArgumentException(
-          "event of " + size + " bytes, at most " + WriteBatch.MAX_VALUE_BYTES);
+          "event of " + size + " bytes exceeds the limit of " + WriteBatch.MAX_VALUE_BYTES);
     }
 
     ByteBuffer out = ByteBuffer.allocate((int) size).put(FORMAT).putLong(0).putLong(timestamp);

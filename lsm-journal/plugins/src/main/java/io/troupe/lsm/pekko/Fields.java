@@ -14,7 +14,7 @@ final class Fields {
     byte[] bytes = text.getBytes(UTF_8);
     if (bytes.length > MAX_TEXT_BYTES) {
       throw new IllegalArgumentException(
-          "text of " + bytes.length + " bytes, at most " + MAX_TEXT_BYTES);
+          "text of " + bytes.length + " bytes exceeds the limit of " + MAX_TEXT_BYTES);
     }
     return bytes;
   }

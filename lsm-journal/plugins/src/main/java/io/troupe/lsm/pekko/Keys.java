@@ -40,9 +40,9 @@ final class Keys {
     byte[] bytes = isPlain(name) ? name.getBytes(UTF_8) : escaped(name);
     if (bytes.length == 0 || bytes.length > MAX_NAME_BYTES) {
       throw new IllegalArgumentException(
-          "a persistence id or tag has 1 to "
+          "a persistence id or tag must have 1 to "
               + MAX_NAME_BYTES
-              + " bytes in UTF-8, this one "
+              + " bytes in UTF-8, but has "
               + bytes.length);
     }
     return bytes;
@@ -124,7 +124,8 @@ final class Keys {
       encoded = UTF_8.newEncoder().encode(CharBuffer.wrap(name));
     } catch (CharacterCodingException e) {
       // Two names with unpaired surrogates could map to the same key.
-      throw new IllegalArgumentException("a persistence id or tag with half a character", e);
+      throw new IllegalArgumentException(
+          "a persistence id or tag contains an unpaired surrogate", e);
     }
     var bytes = new ByteArrayOutputStream(encoded.remaining() + 4);
     while (encoded.hasRemaining()) {

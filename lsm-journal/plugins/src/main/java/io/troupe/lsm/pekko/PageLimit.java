@@ -6,7 +6,7 @@ record PageLimit(int elements) {
 
   PageLimit {
     if (elements < 1) {
-      throw new IllegalArgumentException("page-size is " + elements + ", at least 1");
+      throw new IllegalArgumentException("page-size is " + elements + ", must be at least 1");
     }
   }
 

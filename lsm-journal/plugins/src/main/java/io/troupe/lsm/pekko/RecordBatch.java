@@ -73,8 +73,7 @@ final class RecordBatch {
   void takes(long more) {
     bytes += more + OVERHEAD;
     if (bytes > MAX_BYTES) {
-      throw new IllegalArgumentException(
-          "more than " + MAX_BYTES + " bytes are to be written at one time");
+      throw new IllegalArgumentException("more than " + MAX_BYTES + " bytes in one atomic write");
     }
   }
 

@@ -97,8 +97,8 @@ final class Routes {
     if (indexed && route.isPresent()) {
       throw new IllegalStateException(
           id
-              + " is not committed in this store alone, which lsm-journal.query-index = on needs:"
-              + " its ordinals belong to one store. Turn it off");
+              + " has a commit route, which is incompatible with lsm-journal.query-index = on:"
+              + " query offsets are local to one store. Turn the setting off");
     }
     return route;
   }

@@ -65,7 +65,8 @@ final class Snapshots {
           byte[] bytes =
               pinned
                   .get(data, c.key())
-                  .orElseThrow(() -> new IllegalStateException("no content of " + metadata));
+                  .orElseThrow(
+                      () -> new IllegalStateException("missing snapshot data for " + metadata));
           return Optional.of(
               new SelectedSnapshot(metadata, payload.decode(ByteBuffer.wrap(bytes))));
         }
@@ -85,7 +86,10 @@ final class Snapshots {
       bytes = payload.encode(snapshot);
       if (bytes.length > WriteBatch.MAX_VALUE_BYTES) {
         throw new IllegalArgumentException(
-            "snapshot of " + bytes.length + " bytes, at most " + WriteBatch.MAX_VALUE_BYTES);
+            "snapshot of "
+                + bytes.length
+                + " bytes exceeds the limit of "
+                + WriteBatch.MAX_VALUE_BYTES);
       }
     } catch (Exception e) {
       return CompletableFuture.failedFuture(e);

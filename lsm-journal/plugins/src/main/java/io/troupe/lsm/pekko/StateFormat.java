@@ -45,7 +45,7 @@ final class StateFormat {
     long size = FIXED_BYTES + Fields.size(text) + 1L + payload.map(p -> p.length).orElse(0);
     if (size > WriteBatch.MAX_VALUE_BYTES) {
       throw new IllegalArgumentException(
-          "state of " + size + " bytes, at most " + WriteBatch.MAX_VALUE_BYTES);
+          "state of " + size + " bytes exceeds the limit of " + WriteBatch.MAX_VALUE_BYTES);
     }
     ByteBuffer out =
         ByteBuffer.allocate((int) size).put(FORMAT).putLong(revision).putLong(0).putLong(timestamp);

@@ -311,7 +311,7 @@ final class CommitRouteTest {
     fails(
         write(a(), "both-unfenced", 1, new Fenced(1, "one")),
         UnsupportedOperationException.class,
-        "does not know epochs");
+        "does not support epochs");
     await(write(a(), "alone-fenced", 1, new Fenced(1, "one")));
     assertThat(replay(a(), "alone-fenced")).containsExactly("one");
   }

@@ -30,7 +30,7 @@ final class RecordBatchTest {
 
       assertThatThrownBy(() -> changes.add(new Large(1)))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("at one time");
+          .hasMessageContaining("in one atomic write");
     }
   }
 }
