@@ -193,7 +193,7 @@
                 <argument>-XX:+UseSerialGC</argument>
                 <argument>-cp</argument>
                 <argument>${project.build.directory}/${project.build.finalName}-all.jar</argument>
-                <argument>io.troupe.node.desugar.Desugar</argument>
+                <argument>io.troupe.node.desugar.BytecodeDesugarer</argument>
                 <argument>${project.build.directory}/${project.build.finalName}-all.jar</argument>
               </arguments>
             </configuration>

@@ -5,7 +5,7 @@
     </encoder>
   </appender>
   <!-- The tests of faults fail stores by the hundred. -->
-  <logger name="io.troupe.lsm.Engine" level="OFF"/>
+  <logger name="io.troupe.lsm.LsmEngine" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="console"/>
   </root>

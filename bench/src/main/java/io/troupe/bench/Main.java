@@ -1,16 +1,16 @@
 package io.troupe.bench;
 
-import io.troupe.bench.copies.CopiesBench;
+import io.troupe.bench.copies.DataReplicationBench;
 import io.troupe.bench.engine.CommitBench;
 import io.troupe.bench.engine.LookupBench;
-import io.troupe.bench.engines.EnginesBench;
-import io.troupe.bench.faults.FaultsBench;
+import io.troupe.bench.engines.EngineComparisonBench;
+import io.troupe.bench.faults.FaultInjectionBench;
 import io.troupe.bench.leases.LeasesBench;
 import io.troupe.bench.metadata.MetadataBench;
-import io.troupe.bench.mount.GrowthBench;
+import io.troupe.bench.mount.FileCountScalingBench;
 import io.troupe.bench.mount.MountBench;
-import io.troupe.bench.objects.ObjectsBench;
-import io.troupe.bench.replicas.ReplicasBench;
+import io.troupe.bench.objects.ObjectStoreBench;
+import io.troupe.bench.replicas.MetadataReplicationBench;
 import io.troupe.bench.stream.StreamBench;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -26,16 +26,16 @@ import picocli.CommandLine.Command;
     subcommands = {
       CommitBench.class,
       LookupBench.class,
-      EnginesBench.class,
+      EngineComparisonBench.class,
       StreamBench.class,
-      ObjectsBench.class,
+      ObjectStoreBench.class,
       MetadataBench.class,
-      ReplicasBench.class,
+      MetadataReplicationBench.class,
       LeasesBench.class,
       MountBench.class,
-      GrowthBench.class,
-      CopiesBench.class,
-      FaultsBench.class
+      FileCountScalingBench.class,
+      DataReplicationBench.class,
+      FaultInjectionBench.class
     })
 public final class Main implements Runnable {
   private Main() {}

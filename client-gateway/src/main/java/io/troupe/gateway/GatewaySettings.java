@@ -34,21 +34,23 @@ public record GatewaySettings(
     long unsyncedMemoryBytes,
     String clientHost,
     boolean isHard) {
-  private static final long MOST_MEMORY = 64L << 30;
+  private static final long MAX_UNSYNCED_MEMORY_BYTES = 64L << 30;
 
   public GatewaySettings {
-    within("request-timeout", requestTimeout, Duration.ofMillis(100), Duration.ofMinutes(10));
-    within("metadata-attempt", metadataAttempt, Duration.ofMillis(10), Duration.ofMinutes(10));
-    within("metadata-timeout", metadataTimeout, metadataAttempt, Duration.ofHours(1));
-    within("content-timeout", contentTimeout, requestTimeout, Duration.ofHours(1));
-    within("disk-timeout", diskTimeout, contentTimeout, Duration.ofHours(1));
-    within("volume-timeout", volumeTimeout, requestTimeout, Duration.ofHours(1));
-    within("report-interval", reportInterval, Duration.ofMillis(10), Duration.ofHours(1));
-    within("staleness", staleness, Duration.ofMillis(100), Duration.ofHours(1));
-    if (unsyncedMemoryBytes < 0 || unsyncedMemoryBytes > MOST_MEMORY) {
+    requireInRange(
+        "request-timeout", requestTimeout, Duration.ofMillis(100), Duration.ofMinutes(10));
+    requireInRange(
+        "metadata-attempt", metadataAttempt, Duration.ofMillis(10), Duration.ofMinutes(10));
+    requireInRange("metadata-timeout", metadataTimeout, metadataAttempt, Duration.ofHours(1));
+    requireInRange("content-timeout", contentTimeout, requestTimeout, Duration.ofHours(1));
+    requireInRange("disk-timeout", diskTimeout, contentTimeout, Duration.ofHours(1));
+    requireInRange("volume-timeout", volumeTimeout, requestTimeout, Duration.ofHours(1));
+    requireInRange("report-interval", reportInterval, Duration.ofMillis(10), Duration.ofHours(1));
+    requireInRange("staleness", staleness, Duration.ofMillis(100), Duration.ofHours(1));
+    if (unsyncedMemoryBytes < 0 || unsyncedMemoryBytes > MAX_UNSYNCED_MEMORY_BYTES) {
       throw new IllegalArgumentException(
           "troupe.gateway.unsynced-memory must be 0 to %d MiB, not %d bytes"
-              .formatted(MOST_MEMORY >> 20, unsyncedMemoryBytes));
+              .formatted(MAX_UNSYNCED_MEMORY_BYTES >> 20, unsyncedMemoryBytes));
     }
     if (clientHost.isBlank()) {
       throw new IllegalArgumentException("troupe.gateway.client-host must not be empty");
@@ -81,11 +83,11 @@ public record GatewaySettings(
         false);
   }
 
-  private static void within(String key, Duration value, Duration least, Duration most) {
-    if (value.compareTo(least) < 0 || value.compareTo(most) > 0) {
+  private static void requireInRange(String key, Duration value, Duration min, Duration max) {
+    if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
       throw new IllegalArgumentException(
           "troupe.gateway.%s must be %d ms to %d ms, not %d ms"
-              .formatted(key, least.toMillis(), most.toMillis(), value.toMillis()));
+              .formatted(key, min.toMillis(), max.toMillis(), value.toMillis()));
     }
   }
 

@@ -23,12 +23,12 @@ final class GatewaySettingsTest {
   }
 
   @Test
-  void takesWhatShips() {
+  void acceptsTheShippedDefaults() {
     assertThat(with("").requestTimeout()).isEqualTo(Duration.ofSeconds(5));
   }
 
   @Test
-  void aLongTimeoutOfBeforeThereWasOneForDisksHoldsForBoth() {
+  void longContentTimeoutRaisesDiskTimeout() {
     assertThat(with("content-timeout = 20m").diskTimeout()).isEqualTo(Duration.ofMinutes(20));
   }
 

@@ -1,32 +1,32 @@
 package io.troupe.fuse;
 
-import io.troupe.actors.carry.CarryingThread;
+import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.fuse.estate.Estate;
-import io.troupe.fuse.estate.Inheritance;
-import io.troupe.fuse.estate.Keeper;
-import io.troupe.fuse.estate.RemountRequests;
-import io.troupe.fuse.estate.Successor;
-import io.troupe.fuse.libc.Descriptors;
-import io.troupe.fuse.libc.Mounts;
-import io.troupe.fuse.mount.Backstage;
-import io.troupe.fuse.mount.Connection;
+import io.troupe.fuse.libc.FileDescriptorSyscalls;
+import io.troupe.fuse.libc.MountSyscalls;
+import io.troupe.fuse.mount.FuseConnection;
 import io.troupe.fuse.mount.MountException;
-import io.troupe.fuse.mount.MountPoint;
+import io.troupe.fuse.mount.MountPointValidator;
 import io.troupe.fuse.mount.Mounter;
-import io.troupe.fuse.ops.Caching;
-import io.troupe.fuse.ops.Operations;
+import io.troupe.fuse.mount.StagingMountPoint;
+import io.troupe.fuse.ops.FuseOperationDispatcher;
+import io.troupe.fuse.ops.KernelCachePolicy;
 import io.troupe.fuse.protocol.InitFlags;
 import io.troupe.fuse.protocol.InitIn;
-import io.troupe.fuse.protocol.Roots;
-import io.troupe.fuse.protocol.Validity;
-import io.troupe.fuse.transport.Channel;
-import io.troupe.fuse.transport.DeviceChannel;
-import io.troupe.fuse.transport.Reader;
-import io.troupe.fuse.transport.RequestGate;
-import io.troupe.fuse.transport.RequestPool;
+import io.troupe.fuse.protocol.KernelCacheTimeout;
+import io.troupe.fuse.protocol.RootInodeMapping;
+import io.troupe.fuse.takeover.HandoverDescriptors;
+import io.troupe.fuse.takeover.HandoverState;
+import io.troupe.fuse.takeover.MountRestartCommand;
+import io.troupe.fuse.takeover.MountSupervisor;
+import io.troupe.fuse.takeover.RemountProtocol;
+import io.troupe.fuse.transport.FuseChannel;
+import io.troupe.fuse.transport.FuseDeviceChannel;
+import io.troupe.fuse.transport.FuseRequestPool;
+import io.troupe.fuse.transport.FuseRequestReader;
+import io.troupe.fuse.transport.PausableRequestHandler;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.succession.Succession;
 import java.io.IOException;
@@ -57,18 +57,18 @@ public final class FuseMount implements AutoCloseable {
   private static final Duration BUSY_RETRY = Duration.ofMillis(50);
 
   /** The maximum duration of a delegation lease. */
-  private static final Duration LONGEST_VALID = Duration.ofSeconds(3);
+  private static final Duration MAX_CACHE_VALIDITY = Duration.ofSeconds(3);
 
   private final Path directory;
   private final FuseSettings settings;
   private final Mounter mounter;
-  private final Connection connection;
-  private final Operations operations;
-  private final RequestPool pool;
-  private final List<DeviceChannel> channels;
-  private final List<Reader> readers;
-  private final RequestGate gate;
-  private final CompletableFuture<Keeper> keeper = new CompletableFuture<>();
+  private final FuseConnection connection;
+  private final FuseOperationDispatcher fuseOperationDispatcher;
+  private final FuseRequestPool pool;
+  private final List<FuseDeviceChannel> channels;
+  private final List<FuseRequestReader> readers;
+  private final PausableRequestHandler gate;
+  private final CompletableFuture<MountSupervisor> supervisor = new CompletableFuture<>();
   private final AtomicInteger readersLeft;
   private final CompletableFuture<Void> unmounted = new CompletableFuture<>();
 
@@ -76,19 +76,19 @@ public final class FuseMount implements AutoCloseable {
       Path directory,
       FuseSettings settings,
       Mounter mounter,
-      Connection connection,
-      Operations operations,
-      RequestPool pool,
-      List<DeviceChannel> channels) {
+      FuseConnection connection,
+      FuseOperationDispatcher fuseOperationDispatcher,
+      FuseRequestPool pool,
+      List<FuseDeviceChannel> channels) {
     this.directory = directory;
     this.settings = settings;
     this.mounter = mounter;
     this.connection = connection;
-    this.operations = operations;
+    this.fuseOperationDispatcher = fuseOperationDispatcher;
     this.pool = pool;
     this.channels = channels;
-    this.gate = new RequestGate(operations);
-    this.readers = channels.stream().map(c -> new Reader(c, pool, gate)).toList();
+    this.gate = new PausableRequestHandler(fuseOperationDispatcher);
+    this.readers = channels.stream().map(c -> new FuseRequestReader(c, pool, gate)).toList();
     this.readersLeft = new AtomicInteger(channels.size());
   }
 
@@ -115,14 +115,14 @@ public final class FuseMount implements AutoCloseable {
   /**
    * Mounts a file system that can outlive this process.
    *
-   * @param successor the next process, which finds an {@link Inheritance}; if empty, the mount ends
-   *     with this process
+   * @param successor the next process, which finds an {@link HandoverDescriptors}; if empty, the
+   *     mount ends with this process
    */
   public static FuseMount mount(
       InodeFileSystem fs,
       Path directory,
       FuseSettings settings,
-      Optional<Successor> successor,
+      Optional<MountRestartCommand> successor,
       OnMounted onMounted)
       throws IOException {
     return mount(fs, directory, settings, Mounter.ofThisUser(), successor, onMounted);
@@ -131,39 +131,45 @@ public final class FuseMount implements AutoCloseable {
   /**
    * Takes over the mount of a process that has died. Applications only notice a pause.
    *
-   * @param left the inherited state, which must include the FUSE descriptors
+   * @param inherited the inherited state, which must include the FUSE descriptors
    */
   public static FuseMount takeOver(
-      InodeFileSystem fs, Inheritance left, FuseSettings settings, Successor successor)
+      InodeFileSystem fs,
+      HandoverDescriptors inherited,
+      FuseSettings settings,
+      MountRestartCommand mountRestartCommand)
       throws IOException, InterruptedException {
-    Estate.Mount was = left.estate().mount();
-    Operations operations =
-        new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
+    HandoverState.MountParameters previous = inherited.state().mount();
+    FuseOperationDispatcher fuseOperationDispatcher =
+        new FuseOperationDispatcher(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     // Entries that the dead process let the kernel cache cannot be recalled, so other clients must
     // wait until they have expired.
     Thread.sleep(
         cacheValidity(settings).minusMillis(ManagementFactory.getRuntimeMXBean().getUptime()));
-    operations.takeOver(left.estate());
-    List<DeviceChannel> channels = left.channels().stream().map(DeviceChannel::of).toList();
-    operations.notifyBy(channels.getFirst());
-    if (!operations.resend()) {
+    fuseOperationDispatcher.takeOver(inherited.state());
+    List<FuseDeviceChannel> channels =
+        inherited.channels().stream().map(FuseDeviceChannel::of).toList();
+    fuseOperationDispatcher.startNotifications(channels.getFirst());
+    if (!fuseOperationDispatcher.resend()) {
       throw new MountException(
-          "cannot take the mount on " + was.directory() + " over: it has ended; mount it again");
+          "cannot take the mount on "
+              + previous.directory()
+              + " over: it has ended; mount it again");
     }
-    RequestPool pool = new RequestPool(Math.max(settings.requests(), channels.size() + 1));
+    FuseRequestPool pool = new FuseRequestPool(Math.max(settings.requests(), channels.size() + 1));
     FuseMount mount =
         new FuseMount(
-            was.directory(),
+            previous.directory(),
             settings,
             Mounter.ofThisUser(),
-            new Connection(was.device()),
-            operations,
+            new FuseConnection(previous.device()),
+            fuseOperationDispatcher,
             pool,
             channels);
     mount.acceptRemounts(fs);
-    mount.keeper.complete(Keeper.start(left, successor));
+    mount.supervisor.complete(MountSupervisor.start(inherited, mountRestartCommand));
     mount.start();
-    LOG.info("taken over volume={} directory={}", settings.volume(), was.directory());
+    LOG.info("taken over volume={} directory={}", settings.volume(), previous.directory());
     return mount;
   }
 
@@ -173,7 +179,7 @@ public final class FuseMount implements AutoCloseable {
    * @throws MountException with the cause and the remedy
    */
   public static void check(Path directory) throws IOException {
-    var unused = MountPoint.prepare(directory, Mounter.ofThisUser());
+    var unused = MountPointValidator.prepare(directory, Mounter.ofThisUser());
   }
 
   static FuseMount mount(InodeFileSystem fs, Path directory, FuseSettings settings, Mounter mounter)
@@ -186,18 +192,20 @@ public final class FuseMount implements AutoCloseable {
       Path directory,
       FuseSettings settings,
       Mounter mounter,
-      Optional<Successor> successor,
+      Optional<MountRestartCommand> successor,
       OnMounted onMounted)
       throws IOException {
-    Path path = MountPoint.prepare(directory, mounter);
+    Path path = MountPointValidator.prepare(directory, mounter);
     fs.succession().ifPresent(Succession::begin);
-    Optional<Backstage> backstage =
-        settings.roots() == Roots.TWO ? Backstage.ifPossible(mounter, path) : Optional.empty();
+    Optional<StagingMountPoint> staging =
+        settings.rootInodeMapping() == RootInodeMapping.TWO
+            ? StagingMountPoint.ifPossible(mounter, path)
+            : Optional.empty();
     try {
-      return mount(fs, path, backstage, settings, mounter, successor, onMounted);
+      return mount(fs, path, staging, settings, mounter, successor, onMounted);
     } finally {
-      if (backstage.isPresent()) {
-        backstage.get().close();
+      if (staging.isPresent()) {
+        staging.get().close();
       }
     }
   }
@@ -205,48 +213,54 @@ public final class FuseMount implements AutoCloseable {
   private static FuseMount mount(
       InodeFileSystem fs,
       Path path,
-      Optional<Backstage> backstage,
+      Optional<StagingMountPoint> staging,
       FuseSettings settings,
       Mounter mounter,
-      Optional<Successor> successor,
+      Optional<MountRestartCommand> successor,
       OnMounted onMounted)
       throws IOException {
-    Path at = backstage.map(Backstage::path).orElse(path);
-    Operations operations =
-        new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
-    Roots roots = backstage.isEmpty() ? Roots.ONE : Roots.TWO;
-    operations.number(roots);
-    DeviceChannel first = mounter.mount(at, settings.options());
-    List<DeviceChannel> channels = new ArrayList<>();
+    Path at = staging.map(StagingMountPoint::path).orElse(path);
+    FuseOperationDispatcher fuseOperationDispatcher =
+        new FuseOperationDispatcher(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
+    RootInodeMapping rootInodeMapping =
+        staging.isEmpty() ? RootInodeMapping.ONE : RootInodeMapping.TWO;
+    fuseOperationDispatcher.setRoots(rootInodeMapping);
+    FuseDeviceChannel first = mounter.mount(at, settings.options());
+    List<FuseDeviceChannel> channels = new ArrayList<>();
     channels.add(first);
-    RequestPool pool = new RequestPool(settings.requests());
+    FuseRequestPool pool = new FuseRequestPool(settings.requests());
     boolean serving = false;
     try {
-      agree(new Reader(first, pool, operations), operations, path);
+      negotiate(
+          new FuseRequestReader(first, pool, fuseOperationDispatcher),
+          fuseOperationDispatcher,
+          path);
       for (int i = 1; i < settings.threads(); i++) {
-        channels.add(first.another());
+        channels.add(first.cloneChannel());
       }
-      operations.notifyBy(first);
-      Connection connection = Connection.of(at);
-      InitIn kernel = operations.offer();
-      Estate.Mount agreed =
-          new Estate.Mount(path, connection.minor(), kernel.minor(), kernel.flags(), roots);
-      Optional<Inheritance> left =
+      fuseOperationDispatcher.startNotifications(first);
+      FuseConnection connection = FuseConnection.of(at);
+      InitIn kernel = fuseOperationDispatcher.offer();
+      HandoverState.MountParameters agreed =
+          new HandoverState.MountParameters(
+              path, connection.minor(), kernel.minor(), kernel.flags(), rootInodeMapping);
+      Optional<HandoverDescriptors> inherited =
           successor.isPresent()
-              ? Optional.of(bequeath(operations, agreed, channels))
+              ? Optional.of(createHandoverState(fuseOperationDispatcher, agreed, channels))
               : Optional.empty();
       FuseMount mount =
-          new FuseMount(path, settings, mounter, connection, operations, pool, channels);
+          new FuseMount(
+              path, settings, mounter, connection, fuseOperationDispatcher, pool, channels);
       mount.acceptRemounts(fs);
       mount.start();
       serving = true;
-      mount.show(
-          backstage,
+      mount.publish(
+          staging,
           onMounted,
           () ->
-              left.isPresent()
-                  ? Keeper.start(left.get(), successor.orElseThrow())
-                  : Keeper.start(agreed));
+              inherited.isPresent()
+                  ? MountSupervisor.start(inherited.get(), successor.orElseThrow())
+                  : MountSupervisor.start(agreed));
       if (settings.readAheadBytes() > 0) {
         connection.setReadAhead(settings.readAheadBytes());
       }
@@ -255,54 +269,61 @@ public final class FuseMount implements AutoCloseable {
           settings.volume(),
           path,
           settings.threads(),
-          operations.agreement());
+          fuseOperationDispatcher.describeNegotiation());
       return mount;
     } finally {
       if (!serving) {
         mounter.unmount(at, true);
-        channels.forEach(Channel::close);
+        channels.forEach(FuseChannel::close);
         pool.close();
       }
     }
   }
 
-  private static Inheritance bequeath(
-      Operations operations, Estate.Mount mount, List<DeviceChannel> channels) throws IOException {
+  private static HandoverDescriptors createHandoverState(
+      FuseOperationDispatcher fuseOperationDispatcher,
+      HandoverState.MountParameters mount,
+      List<FuseDeviceChannel> channels)
+      throws IOException {
     boolean resends = (mount.flags() & InitFlags.HAS_RESEND) != 0;
-    Inheritance inheritance =
-        Inheritance.begin(
-            mount, resends ? channels.stream().map(DeviceChannel::fd).toList() : List.of());
+    HandoverDescriptors handoverDescriptors =
+        HandoverDescriptors.create(
+            mount, resends ? channels.stream().map(FuseDeviceChannel::fd).toList() : List.of());
     if (resends) {
-      operations.leaveIn(inheritance.estate());
+      fuseOperationDispatcher.recordHandoverState(handoverDescriptors.state());
     }
-    return inheritance;
+    return handoverDescriptors;
   }
 
   private static Duration cacheValidity(FuseSettings s) {
     Duration longest = Collections.max(List.of(s.entryTimeout(), s.attributeTimeout()));
-    return Collections.min(List.of(longest, LONGEST_VALID));
+    return Collections.min(List.of(longest, MAX_CACHE_VALIDITY));
   }
 
   private void acceptRemounts(InodeFileSystem fs) throws IOException {
-    Handover handover = new Handover(fs, gate, pool, readers.size(), cacheValidity(settings));
+    RemountHandover handover =
+        new RemountHandover(fs, gate, pool, readers.size(), cacheValidity(settings));
     int owner = (Integer) Files.getAttribute(Path.of("/proc/self"), "unix:uid");
-    operations.acceptRemounts(new RemountRequests(owner, id -> handover.start(keeper, id)));
+    fuseOperationDispatcher.acceptRemounts(
+        new RemountProtocol(owner, id -> handover.start(supervisor, id)));
   }
 
-  private static Caching caching(FuseSettings s) {
-    return new Caching(
-        Validity.of(s.entryTimeout()),
-        Validity.of(s.attributeTimeout()),
-        Validity.of(s.negativeTimeout()),
+  private static KernelCachePolicy caching(FuseSettings s) {
+    return new KernelCachePolicy(
+        KernelCacheTimeout.of(s.entryTimeout()),
+        KernelCacheTimeout.of(s.attributeTimeout()),
+        KernelCacheTimeout.of(s.negativeTimeout()),
         s.keepCache(),
         s.autoInvalidate());
   }
 
   /** Handles INIT on the first descriptor. Cloned descriptors are usable only afterwards. */
-  private static void agree(Reader reader, Operations operations, Path path) throws IOException {
+  private static void negotiate(
+      FuseRequestReader reader, FuseOperationDispatcher fuseOperationDispatcher, Path path)
+      throws IOException {
     try {
       // Twice: a kernel with a higher major version asks again.
-      for (int i = 0; i < 2 && !operations.isReady(); i++) {
+      for (int i = 0; i < 2 && !fuseOperationDispatcher.isReady(); i++) {
         if (!reader.serveOne()) {
           break;
         }
@@ -311,27 +332,32 @@ public final class FuseMount implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new MountException("interrupted while mounting on " + path, e);
     }
-    if (!operations.isReady()) {
+    if (!fuseOperationDispatcher.isReady()) {
       throw new MountException(
-          "cannot mount on " + path + ": " + operations.agreement() + ", 7.31 is needed");
+          "cannot mount on "
+              + path
+              + ": "
+              + fuseOperationDispatcher.describeNegotiation()
+              + ", 7.31 is needed");
     }
   }
 
-  private interface KeeperStart {
-    Keeper start() throws IOException;
+  private interface SupervisorStarter {
+    MountSupervisor start() throws IOException;
   }
 
   /**
    * Makes the mount visible. The supervisor starts last, so that it never revives a hidden mount.
    */
-  private void show(Optional<Backstage> backstage, OnMounted onMounted, KeeperStart start)
+  private void publish(
+      Optional<StagingMountPoint> staging, OnMounted onMounted, SupervisorStarter start)
       throws IOException {
     try {
-      if (backstage.isPresent()) {
-        backstage.get().moveTo(directory);
+      if (staging.isPresent()) {
+        staging.get().moveTo(directory);
       }
       onMounted.run();
-      keeper.complete(start.start());
+      supervisor.complete(start.start());
     } catch (IOException e) {
       if (connection.isMountedOn(directory)) {
         mounter.unmount(directory, true);
@@ -340,69 +366,69 @@ public final class FuseMount implements AutoCloseable {
     }
   }
 
-  private void endKeeper() {
-    var unused = keeper.thenAccept(Keeper::close);
+  private void stopSupervisor() {
+    var unused = supervisor.thenAccept(MountSupervisor::close);
   }
 
   private void start() {
-    operations.mountedOn(directory);
+    fuseOperationDispatcher.mountedOn(directory);
     for (int i = 0; i < readers.size(); i++) {
-      Reader reader = readers.get(i);
+      FuseRequestReader reader = readers.get(i);
       String name = "fuse-" + settings.volume() + "-" + i;
       // A thread may run a request inline, and block on the disk, only if another keeps reading.
       Thread thread =
           readers.size() > 1
-              ? new CarryingThread(() -> read(reader), name)
+              ? new CallerRunsThread(() -> read(reader), name)
               : new Thread(() -> read(reader), name);
       thread.setDaemon(true);
       thread.start();
     }
   }
 
-  private void read(Reader reader) {
+  private void read(FuseRequestReader reader) {
     try {
       reader.run();
     } finally {
       if (readersLeft.decrementAndGet() == 0) {
-        end();
+        shutDown();
       }
     }
   }
 
   /** Waits for the requests in flight and frees the resources. Runs on the last reader to exit. */
-  private void end() {
-    endKeeper();
-    boolean quiet = false;
+  private void shutDown() {
+    stopSupervisor();
+    boolean drained = false;
     try {
-      quiet = pool.awaitAll(settings.unmountTimeout());
-      if (!quiet) {
+      drained = pool.awaitAll(settings.unmountTimeout());
+      if (!drained) {
         LOG.error(
             "requests are still in flight after {}; their buffers are not freed",
             settings.unmountTimeout());
       }
-      quiet &= operations.isSilentWithin(settings.unmountTimeout());
-      abandonOpenFiles();
+      drained &= fuseOperationDispatcher.shutDown(settings.unmountTimeout());
+      flushAndReleaseAll();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
       // A late reply must not be written to a reused descriptor number. Callers that wait for it,
       // including the unmount, must not block forever.
-      if (quiet) {
-        channels.forEach(Channel::close);
+      if (drained) {
+        channels.forEach(FuseChannel::close);
         pool.close();
       } else {
-        channels.forEach(Channel::silence);
+        channels.forEach(FuseChannel::disconnect);
       }
       LOG.info("unmounted volume={} directory={}", settings.volume(), directory);
       unmounted.complete(null);
     }
   }
 
-  private void abandonOpenFiles() throws InterruptedException {
+  private void flushAndReleaseAll() throws InterruptedException {
     try {
       List<Result<Done>> results =
-          operations
-              .abandonOpenFiles()
+          fuseOperationDispatcher
+              .flushAndReleaseAll()
               .get(settings.unmountTimeout().toNanos(), TimeUnit.NANOSECONDS);
       for (Result<Done> result : results) {
         if (result instanceof Result.Failed<Done>(Errno errno, String detail)) {
@@ -440,7 +466,7 @@ public final class FuseMount implements AutoCloseable {
    */
   @Override
   public void close() throws IOException {
-    endKeeper(); // a kill during shutdown must not trigger a takeover
+    stopSupervisor(); // a kill during shutdown must not trigger a takeover
     try {
       if (!unmountedInTime()) {
         LOG.warn(
@@ -461,17 +487,17 @@ public final class FuseMount implements AutoCloseable {
    * statfs(2) provokes. The kernel ends the connection once their descriptors are closed.
    */
   private void detach() throws IOException {
-    int root = Descriptors.openPath(directory.toString());
+    int root = FileDescriptorSyscalls.openPath(directory.toString());
     try {
       mounter.unmount(directory, true);
-      readers.forEach(Reader::stop);
+      readers.forEach(FuseRequestReader::stop);
       int answer = root < 0 ? root : 0;
       while ((answer == 0 || answer == -Errno.EAGAIN.code()) && !unmounted.isDone()) {
-        answer = Mounts.probe(root);
+        answer = MountSyscalls.probe(root);
       }
     } finally {
       if (root >= 0) {
-        Descriptors.close(root);
+        FileDescriptorSyscalls.close(root);
       }
     }
   }

@@ -2,9 +2,9 @@ package io.troupe.fuse;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import io.troupe.fuse.mount.MountFlag;
 import io.troupe.fuse.mount.MountOptions;
-import io.troupe.fuse.mount.Restriction;
-import io.troupe.fuse.protocol.Roots;
+import io.troupe.fuse.protocol.RootInodeMapping;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Locale;
@@ -23,7 +23,7 @@ import java.util.Set;
  * @param autoInvalidate drop pages of open files whose attributes show a change
  * @param readAheadBytes 0 leaves the kernel's default
  * @param options how the kernel mounts it
- * @param roots that it has where it may
+ * @param rootInodeMapping that it has where it may
  */
 public record FuseSettings(
     String volume,
@@ -37,18 +37,18 @@ public record FuseSettings(
     long readAheadBytes,
     MountOptions options,
     Duration unmountTimeout,
-    Roots roots) {
+    RootInodeMapping rootInodeMapping) {
 
   private static final int MAX_THREADS = 256;
   private static final int MAX_REQUESTS = 4096;
 
-  private static final Map<String, Restriction> RESTRICTIONS =
+  private static final Map<String, MountFlag> RESTRICTIONS =
       Map.of(
-          "read-only", Restriction.READ_ONLY,
-          "nosuid", Restriction.NO_SETUID,
-          "nodev", Restriction.NO_DEVICES,
-          "noexec", Restriction.NO_PROGRAMS,
-          "noatime", Restriction.NO_ACCESS_TIMES);
+          "read-only", MountFlag.READ_ONLY,
+          "nosuid", MountFlag.NO_SETUID,
+          "nodev", MountFlag.NO_DEVICES,
+          "noexec", MountFlag.NO_PROGRAMS,
+          "noatime", MountFlag.NO_ACCESS_TIMES);
 
   public FuseSettings {
     check(!volume.isEmpty() && volume.indexOf('\0') < 0, "the volume has no name");
@@ -88,7 +88,7 @@ public record FuseSettings(
         readAheadBytes,
         options,
         unmountTimeout,
-        Roots.ONE);
+        RootInodeMapping.ONE);
   }
 
   /**
@@ -113,17 +113,17 @@ public record FuseSettings(
         options(fuse, volume),
         fuse.getDuration("unmount-timeout"),
         choice(fuse, "second-root").orElse(fuse.getString("source").isEmpty())
-            ? Roots.TWO
-            : Roots.ONE);
+            ? RootInodeMapping.TWO
+            : RootInodeMapping.ONE);
   }
 
   private static MountOptions options(Config fuse, String volume) {
     String source = fuse.getString("source");
-    Set<Restriction> restrictions = EnumSet.noneOf(Restriction.class);
+    Set<MountFlag> restrictions = EnumSet.noneOf(MountFlag.class);
     RESTRICTIONS.forEach(
-        (key, restriction) -> {
+        (key, mountFlag) -> {
           if (fuse.getBoolean(key)) {
-            restrictions.add(restriction);
+            restrictions.add(mountFlag);
           }
         });
     return new MountOptions(
@@ -132,8 +132,8 @@ public record FuseSettings(
 
   /** Whether reads update access times. They never do on a read-only mount. */
   boolean setsAccessTimes() {
-    return !options.restrictions().contains(Restriction.READ_ONLY)
-        && !options.restrictions().contains(Restriction.NO_ACCESS_TIMES);
+    return !options.restrictions().contains(MountFlag.READ_ONLY)
+        && !options.restrictions().contains(MountFlag.NO_ACCESS_TIMES);
   }
 
   private static Optional<Boolean> choice(Config fuse, String key) {

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.fuse.memory.MemoryFileSystem;
-import io.troupe.fuse.memory.ServeMemory;
+import io.troupe.fuse.memory.MemoryMountLauncher;
 import io.troupe.fuse.mount.MountException;
-import io.troupe.fuse.mount.MountInfo;
-import io.troupe.fuse.mount.MountPoint;
+import io.troupe.fuse.mount.MountPointValidator;
+import io.troupe.fuse.mount.ProcMountInfo;
 import io.troupe.gateway.fs.VolumeStatistics;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.Prerequisite;
@@ -60,39 +60,39 @@ class FuseMountTest {
   @AfterEach
   void leaveNothingMounted() throws IOException {
     executor.shutdownNow();
-    if (MountInfo.read().at(directory.toAbsolutePath()).isPresent()) {
-      Shell.outcome(parent, "umount -l 'mount point'");
+    if (ProcMountInfo.read().at(directory.toAbsolutePath()).isPresent()) {
+      ShellCommandRunner.outcome(parent, "umount -l 'mount point'");
     }
   }
 
   private static FuseSettings settings(String overrides) {
-    return ServeMemory.settings("v", overrides);
+    return MemoryMountLauncher.settings("v", overrides);
   }
 
   @Test
-  void showsInTheTableOfMounts() throws IOException {
+  void appearsInTheMountTable() throws IOException {
     try (FuseMount mount = FuseMount.mount(fs, directory, settings(""))) {
-      assertThat(MountInfo.read().at(mount.directory()))
+      assertThat(ProcMountInfo.read().at(mount.directory()))
           .hasValueSatisfying(
               e -> {
                 assertThat(e.source()).isEqualTo("troupe:v");
-                assertThat(e.type()).isEqualTo(MountPoint.TYPE);
+                assertThat(e.type()).isEqualTo(MountPointValidator.TYPE);
               });
     }
-    assertThat(MountInfo.read().at(directory)).isEmpty();
+    assertThat(ProcMountInfo.read().at(directory)).isEmpty();
   }
 
   @Test
-  void showsTheSourceThatIsWanted() throws IOException {
+  void showsTheConfiguredSource() throws IOException {
     String source = "source = \"10.0.0.1:2551/v\"";
     try (FuseMount mount = FuseMount.mount(fs, directory, settings(source))) {
-      assertThat(MountInfo.read().at(mount.directory()).orElseThrow().source())
+      assertThat(ProcMountInfo.read().at(mount.directory()).orElseThrow().source())
           .isEqualTo("10.0.0.1:2551/v");
     }
   }
 
   @Test
-  void canOnlyBeReadWhereThatIsWanted() throws IOException {
+  void readOnlyMountRejectsWrites() throws IOException {
     Path file = directory.resolve("a");
     try (FuseMount writable = FuseMount.mount(fs, directory, settings(""))) {
       Files.writeString(writable.directory().resolve("a"), "x");
@@ -108,16 +108,16 @@ class FuseMountTest {
   }
 
   @Test
-  void startsNoProgramsWhereThatIsNotWanted() throws IOException {
+  void noexecMountRejectsExecution() throws IOException {
     try (FuseMount mount = FuseMount.mount(fs, directory, settings("noexec = true"))) {
-      Shell.run(mount.directory(), "printf '#!/bin/sh\\n' >a && chmod +x a");
+      ShellCommandRunner.run(mount.directory(), "printf '#!/bin/sh\\n' >a && chmod +x a");
 
-      assertThat(Shell.outcome(mount.directory(), "./a").exitCode()).isEqualTo(126);
+      assertThat(ShellCommandRunner.outcome(mount.directory(), "./a").exitCode()).isEqualTo(126);
     }
   }
 
   @Test
-  void namesWhatIsWrongWithTheDirectory() throws IOException {
+  void explainsAnInvalidMountPoint() throws IOException {
     Path missing = parent.resolve("missing");
     Path file = Files.createFile(parent.resolve("file"));
 
@@ -141,7 +141,7 @@ class FuseMountTest {
   }
 
   @Test
-  void hidesWhatIsInTheDirectory() throws IOException {
+  void hidesTheContentsOfTheMountPoint() throws IOException {
     Files.createFile(directory.resolve("below"));
 
     try (FuseMount mount = FuseMount.mount(fs, directory, settings(""))) {
@@ -165,7 +165,7 @@ class FuseMountTest {
     FuseMount mount = FuseMount.mount(fs, directory, settings(""));
     Files.writeString(directory.resolve("a"), "x");
 
-    Shell.run(parent, "umount 'mount point'");
+    ShellCommandRunner.run(parent, "umount 'mount point'");
 
     mount.onUnmounted().get(10, TimeUnit.SECONDS);
     assertThat(fs.openHandles()).isZero();
@@ -174,7 +174,7 @@ class FuseMountTest {
 
   @Test
   void closesThoughAFileIsOpen() throws Exception {
-    Intercepted calls = new Intercepted(fs, (m, a) -> Optional.empty());
+    FileSystemInterceptor calls = new FileSystemInterceptor(fs, (m, a) -> Optional.empty());
     FuseMount mount = FuseMount.mount(calls.fs(), directory, settings("unmount-timeout = 300ms"));
     FileChannel open =
         FileChannel.open(
@@ -189,16 +189,16 @@ class FuseMountTest {
     assertThatThrownBy(() -> open.write(ByteBuffer.wrap(new byte[] {2})))
         .isInstanceOf(IOException.class);
     assertThatThrownBy(open::close).isInstanceOf(IOException.class);
-    assertThat(MountInfo.read().at(directory)).isEmpty();
+    assertThat(ProcMountInfo.read().at(directory)).isEmpty();
     assertThat(directory).isEmptyDirectory();
   }
 
   /** The statfs call of the unmount must not wait for a cluster that may be unreachable. */
   @Test
-  void closesThoughAFileIsOpenAndNobodyTellsTheFreeSpace() throws Exception {
+  void closesThoughAFileIsOpenAndStatfsHangs() throws Exception {
     CompletableFuture<Result<VolumeStatistics>> answer = new CompletableFuture<>();
-    Intercepted calls =
-        new Intercepted(
+    FileSystemInterceptor calls =
+        new FileSystemInterceptor(
             fs, (m, a) -> m.equals("statistics") ? Optional.of(answer) : Optional.empty());
     FuseMount mount = FuseMount.mount(calls.fs(), directory, settings("unmount-timeout = 300ms"));
     FileChannel open =
@@ -221,7 +221,7 @@ class FuseMountTest {
   }
 
   @Test
-  void mountsOverTheRemainsOfAKilledProcess() throws Exception {
+  void replacesTheStaleMountOfAKilledProcess() throws Exception {
     Process served =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -229,7 +229,7 @@ class FuseMountTest {
                 "-XX:+UseSerialGC",
                 "-cp",
                 System.getProperty("java.class.path"),
-                ServeMemory.class.getName(),
+                MemoryMountLauncher.class.getName(),
                 directory.toString())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
@@ -254,13 +254,13 @@ class FuseMountTest {
       Files.createFile(mount.directory().resolve("ours"));
       assertThat(directory.resolve("theirs")).doesNotExist();
     }
-    assertThat(MountInfo.read().at(directory)).isEmpty();
+    assertThat(ProcMountInfo.read().at(directory)).isEmpty();
   }
 
   @Test
-  void answersWithEioWhatTheFileSystemThrows() throws IOException {
-    Intercepted broken =
-        new Intercepted(
+  void mapsExceptionsToEio() throws IOException {
+    FileSystemInterceptor broken =
+        new FileSystemInterceptor(
             fs,
             (m, a) ->
                 switch (m) {
@@ -282,11 +282,11 @@ class FuseMountTest {
   }
 
   @Test
-  void aSlowRequestHoldsUpNoOther() throws Exception {
+  void slowRequestDoesNotBlockOthers() throws Exception {
     CompletableFuture<Result<Integer>> later = new CompletableFuture<>();
     CompletableFuture<Void> asked = new CompletableFuture<>();
-    Intercepted slow =
-        new Intercepted(
+    FileSystemInterceptor slow =
+        new FileSystemInterceptor(
             fs,
             (m, a) -> {
               if (m.equals("write")) {
@@ -322,8 +322,8 @@ class FuseMountTest {
     }
     CompletableFuture<Void> osdReturns = new CompletableFuture<>();
     AtomicInteger reads = new AtomicInteger();
-    Intercepted offline =
-        new Intercepted(
+    FileSystemInterceptor offline =
+        new FileSystemInterceptor(
             fs,
             (m, a) ->
                 m.equals("read") && (long) a[1] == 0 && reads.incrementAndGet() <= stalled
@@ -355,11 +355,11 @@ class FuseMountTest {
   }
 
   @Test
-  void closeWaitsForARequestUnderWay() throws Exception {
+  void closeWaitsForARequestInFlight() throws Exception {
     CompletableFuture<Result<Integer>> later = new CompletableFuture<>();
     CompletableFuture<Void> asked = new CompletableFuture<>();
-    Intercepted slow =
-        new Intercepted(
+    FileSystemInterceptor slow =
+        new FileSystemInterceptor(
             fs,
             (m, a) -> {
               if (m.equals("write")) {
@@ -387,8 +387,8 @@ class FuseMountTest {
   @Test
   void closesThoughARequestNeverEnds() throws Exception {
     CompletableFuture<Void> asked = new CompletableFuture<>();
-    Intercepted stuck =
-        new Intercepted(
+    FileSystemInterceptor stuck =
+        new FileSystemInterceptor(
             fs,
             (m, a) -> {
               if (m.equals("write")) {
@@ -409,7 +409,7 @@ class FuseMountTest {
   }
 
   @Test
-  void moreRequestsThanMemoryForThemWait() throws Exception {
+  void requestsWaitForAFreeBuffer() throws Exception {
     try (FuseMount mount =
         FuseMount.mount(
             MemoryFileSystem.on(executor), directory, settings("threads = 2\nrequests = 3"))) {

@@ -3,7 +3,7 @@ package io.troupe.fuse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.fuse.memory.ServeMemory;
+import io.troupe.fuse.memory.MemoryMountLauncher;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FuseSettingsTest {
   @Test
   void theDocumentedDefaultsAreValid() {
-    FuseSettings s = ServeMemory.settings("home", "");
+    FuseSettings s = MemoryMountLauncher.settings("home", "");
 
     assertThat(s.volume()).isEqualTo("home");
     assertThat(s.threads()).isGreaterThanOrEqualTo(2);
@@ -23,8 +23,9 @@ class FuseSettingsTest {
   }
 
   @Test
-  void readsWhatIsSet() {
-    FuseSettings s = ServeMemory.settings("v", "threads = 3\nallow-other = false\nread-ahead = 0");
+  void parsesOverrides() {
+    FuseSettings s =
+        MemoryMountLauncher.settings("v", "threads = 3\nallow-other = false\nread-ahead = 0");
 
     assertThat(s.threads()).isEqualTo(3);
     assertThat(s.options().allowOther()).contains(false);
@@ -40,15 +41,15 @@ class FuseSettingsTest {
         "allow-other = perhaps",
         "unmount-timeout = 0s"
       })
-  void refusesWhatIsOutOfRange(String overrides) {
-    assertThatThrownBy(() -> ServeMemory.settings("v", overrides))
+  void rejectsValuesOutOfRange(String overrides) {
+    assertThatThrownBy(() -> MemoryMountLauncher.settings("v", overrides))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("troupe.fuse");
   }
 
   @Test
   void needsAName() {
-    assertThatThrownBy(() -> ServeMemory.settings("", ""))
+    assertThatThrownBy(() -> MemoryMountLauncher.settings("", ""))
         .isInstanceOf(IllegalArgumentException.class);
   }
 }

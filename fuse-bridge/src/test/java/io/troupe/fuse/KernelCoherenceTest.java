@@ -7,7 +7,7 @@ import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.delegation.Subjects;
+import io.troupe.actors.delegation.DelegationKeys;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
@@ -15,7 +15,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.fuse.memory.MemoryFileSystem;
-import io.troupe.fuse.memory.ServeMemory;
+import io.troupe.fuse.memory.MemoryMountLauncher;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.testkit.Eventually;
@@ -51,17 +51,18 @@ final class KernelCoherenceTest {
   private final MemoryFileSystem fs = MemoryFileSystem.inline();
   private final CompletableFuture<OuterCache> cache = new CompletableFuture<>();
   private volatile long nameNanos = Long.MAX_VALUE;
-  private volatile Intercepted.Interception interception = (method, arguments) -> Optional.empty();
-  private final Intercepted calls =
-      new Intercepted(
+  private volatile FileSystemInterceptor.Interception interception =
+      (method, arguments) -> Optional.empty();
+  private final FileSystemInterceptor calls =
+      new FileSystemInterceptor(
           fs,
           (method, arguments) ->
               method.equals("delegations")
-                  ? Optional.of(new Held())
+                  ? Optional.of(new StubDelegations())
                   : interception.answer(method, arguments));
   private Optional<FuseMount> mount = Optional.empty();
 
-  private final class Held implements Delegations {
+  private final class StubDelegations implements Delegations {
     @Override
     public void takeFor(OuterCache outer) {
       cache.complete(outer);
@@ -82,7 +83,8 @@ final class KernelCoherenceTest {
   void mount() throws IOException {
     mount =
         Optional.of(
-            FuseMount.mount(calls.fs(), root, ServeMemory.settings("v", "entry-timeout = 1h")));
+            FuseMount.mount(
+                calls.fs(), root, MemoryMountLauncher.settings("v", "entry-timeout = 1h")));
     Files.createFile(root.resolve("f"));
   }
 
@@ -99,7 +101,7 @@ final class KernelCoherenceTest {
     return value(fs.lookup(1, Name.of(name)));
   }
 
-  private void appendElsewhere(byte[] data) {
+  private void appendAsOtherClient(byte[] data) {
     long handle = value(fs.open(attributes("f").inode(), false)).handle();
     value(fs.append(handle, MemorySegment.ofArray(data), false));
     value(fs.release(handle));
@@ -111,10 +113,10 @@ final class KernelCoherenceTest {
 
   @Test
   void aReadSeesACompletedWriteAlthoughTheKernelDiscardsItsAttributes() throws IOException {
-    appendElsewhere(new byte[] {1});
+    appendAsOtherClient(new byte[] {1});
     try (FileChannel file = FileChannel.open(root.resolve("f"))) {
       assertThat(file.read(ByteBuffer.allocate(3), 0)).isEqualTo(1);
-      appendElsewhere(new byte[] {2, 3});
+      appendAsOtherClient(new byte[] {2, 3});
       AtomicBoolean isFirst = new AtomicBoolean(true);
       interception =
           (method, arguments) -> {
@@ -146,7 +148,9 @@ final class KernelCoherenceTest {
     try (FileChannel file = FileChannel.open(root.resolve("f"))) {
       var writer =
           CompletableFuture.supplyAsync(
-              () -> Shell.run(root, "dd if=/dev/zero of=f count=1 conv=notrunc bs=" + BLOCK),
+              () ->
+                  ShellCommandRunner.run(
+                      root, "dd if=/dev/zero of=f count=1 conv=notrunc bs=" + BLOCK),
               task -> new Thread(task).start());
       try {
         stored.join();
@@ -162,9 +166,9 @@ final class KernelCoherenceTest {
 
   @Test
   void anAppendAcrossPagesIsOneRequest() {
-    appendElsewhere(new byte[100]);
+    appendAsOtherClient(new byte[100]);
 
-    Shell.run(root, "dd if=/dev/zero bs=100000 count=1 >>f");
+    ShellCommandRunner.run(root, "dd if=/dev/zero bs=100000 count=1 >>f");
 
     assertThat(calls.calls("append")).isEqualTo(1);
   }
@@ -174,12 +178,13 @@ final class KernelCoherenceTest {
     interception =
         (method, arguments) -> {
           if (method.equals("append") || method.equals("writeThrough")) {
-            appendElsewhere(new byte[4096]);
+            appendAsOtherClient(new byte[4096]);
           }
           return Optional.empty();
         };
 
-    Shell.run(root, "dd if=/dev/zero of=f bs=4096 count=2 oflag=direct,append conv=notrunc");
+    ShellCommandRunner.run(
+        root, "dd if=/dev/zero of=f bs=4096 count=2 oflag=direct,append conv=notrunc");
 
     assertThat(attributes("f").sizeBytes()).isEqualTo(4 * 4096L);
   }
@@ -223,7 +228,8 @@ final class KernelCoherenceTest {
     String script =
         "import mmap; f = open('f', 'a+b', 0); f.write(b'ab'); m = mmap.mmap(f.fileno(), 2); m[0] = 120; f.write(b'c'); m.flush()";
 
-    assertThat(Shell.run(root, "python3 -c \"" + script + "\" && cat f")).isEqualTo("xbc");
+    assertThat(ShellCommandRunner.run(root, "python3 -c \"" + script + "\" && cat f"))
+        .isEqualTo("xbc");
   }
 
   @Test
@@ -243,19 +249,19 @@ final class KernelCoherenceTest {
     String odd = " a\\ '$b\n";
     Process program = new ProcessBuilder("cat").directory(start.toFile()).start();
     try {
-      renameElsewhere(1, "d", other, odd);
+      renameAsOtherClient(1, "d", other, odd);
       awaitDirectory(program, root.resolve("other").resolve(odd));
 
-      renameElsewhere(other, odd, 1, "d");
+      renameAsOtherClient(other, odd, 1, "d");
       awaitDirectory(program, start);
     } finally {
       program.destroyForcibly().waitFor();
     }
   }
 
-  private void renameElsewhere(long from, String name, long to, String newName) {
+  private void renameAsOtherClient(long from, String name, long to, String newName) {
     value(fs.rename(from, Name.of(name), to, Name.of(newName), RenameMode.REPLACE));
-    recall(Subjects.ofName(from, Name.of(name)), Subjects.ofName(to, Name.of(newName)));
+    recall(DelegationKeys.ofName(from, Name.of(name)), DelegationKeys.ofName(to, Name.of(newName)));
   }
 
   private static void awaitDirectory(Process program, Path expected) {
@@ -274,7 +280,7 @@ final class KernelCoherenceTest {
       assertThat(root.resolve("never")).doesNotExist();
 
       value(fs.makeDirectory(1, Name.of(name), 0755, Caller.ROOT));
-      recall(Subjects.ofName(1, Name.of(name)));
+      recall(DelegationKeys.ofName(1, Name.of(name)));
 
       assertThat(root.resolve(name)).exists();
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.fuse.memory.MemoryFileSystem;
-import io.troupe.fuse.memory.ServeMemory;
+import io.troupe.fuse.memory.MemoryMountLauncher;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
 import java.io.IOException;
@@ -68,7 +68,7 @@ class MountedOperationsTest {
   @BeforeParameterizedClassInvocation
   static void mount(boolean completesOnOtherThreads) throws IOException {
     fs = completesOnOtherThreads ? MemoryFileSystem.on(completions) : MemoryFileSystem.inline();
-    mounts.add(FuseMount.mount(fs, directory, ServeMemory.settings("test", "")));
+    mounts.add(FuseMount.mount(fs, directory, MemoryMountLauncher.settings("test", "")));
   }
 
   @AfterParameterizedClassInvocation
@@ -102,11 +102,11 @@ class MountedOperationsTest {
 
     assertThat(Files.readString(d.resolve("a"))).isEqualTo("hello");
     assertThat(Files.size(d.resolve("a"))).isEqualTo(5);
-    assertThat(Shell.run(d, "cat a")).isEqualTo("hello");
+    assertThat(ShellCommandRunner.run(d, "cat a")).isEqualTo("hello");
   }
 
   @Test
-  void readsBackALargeFileThatTheKernelNoLongerHas() throws IOException {
+  void readsBackALargeFileAfterCacheEviction() throws IOException {
     byte[] block = new byte[3 << 20];
     new Random(7).nextBytes(block);
     try (FileChannel c =
@@ -117,7 +117,7 @@ class MountedOperationsTest {
       }
       c.force(true);
     }
-    Shell.run(d, "dd if=big iflag=nocache count=0 status=none");
+    ShellCommandRunner.run(d, "dd if=big iflag=nocache count=0 status=none");
 
     assertThat(Files.size(d.resolve("big"))).isEqualTo(20L * block.length);
     try (FileChannel c = FileChannel.open(d.resolve("big"))) {
@@ -136,9 +136,9 @@ class MountedOperationsTest {
 
   @Test
   void bypassesThePageCacheWithDirectIo() {
-    Shell.run(d, "dd if=/dev/zero of=z bs=1M count=4 oflag=direct status=none");
+    ShellCommandRunner.run(d, "dd if=/dev/zero of=z bs=1M count=4 oflag=direct status=none");
 
-    assertThat(Shell.run(d, "dd if=z bs=64k iflag=direct status=none | wc -c"))
+    assertThat(ShellCommandRunner.run(d, "dd if=z bs=64k iflag=direct status=none | wc -c"))
         .isEqualTo(Integer.toString(4 << 20));
   }
 
@@ -157,12 +157,12 @@ class MountedOperationsTest {
 
   @Test
   void holesTakeNoSpaceAndAreNotCopied() {
-    Shell.run(
+    ShellCommandRunner.run(
         d, "truncate -s 64M hole && printf x | dd of=hole bs=1M seek=20 conv=notrunc status=none");
 
-    assertThat(Long.parseLong(Shell.run(d, "stat -c %b hole"))).isLessThan(4096);
-    Shell.run(d, "cp hole copy && cmp hole copy");
-    assertThat(Long.parseLong(Shell.run(d, "stat -c %b copy"))).isLessThan(4096);
+    assertThat(Long.parseLong(ShellCommandRunner.run(d, "stat -c %b hole"))).isLessThan(4096);
+    ShellCommandRunner.run(d, "cp hole copy && cmp hole copy");
+    assertThat(Long.parseLong(ShellCommandRunner.run(d, "stat -c %b copy"))).isLessThan(4096);
     python(
         """
         import errno, os
@@ -187,31 +187,34 @@ class MountedOperationsTest {
         assert os.fstat(f).st_size == (1 << 40) + 2 == os.stat("allocated").st_size
         assert os.pread(f, 6, 0) == b"kept\\0\\0" and os.pread(f, 9, 1 << 40) == b"\\0\\0"
         """);
-    Shell.run(d, "fallocate --keep-size --length 8K allocated");
-    assertThat(Shell.run(d, "head -c 4 allocated")).isEqualTo("kept");
+    ShellCommandRunner.run(d, "fallocate --keep-size --length 8K allocated");
+    assertThat(ShellCommandRunner.run(d, "head -c 4 allocated")).isEqualTo("kept");
   }
 
   @Test
-  void takesContentOutOfTheMiddle() {
-    Shell.run(d, "head -c 4M /dev/zero | tr '\\0' x >full; cp full zeroed; cp full moved");
+  void punchesHolesAndZeroesRanges() {
+    ShellCommandRunner.run(
+        d, "head -c 4M /dev/zero | tr '\\0' x >full; cp full zeroed; cp full moved");
 
-    Shell.run(d, "fallocate --punch-hole --offset 1M --length 8M full");
-    assertThat(Shell.run(d, "stat -c %s full; tr -d '\\0' <full | wc -c"))
+    ShellCommandRunner.run(d, "fallocate --punch-hole --offset 1M --length 8M full");
+    assertThat(ShellCommandRunner.run(d, "stat -c %s full; tr -d '\\0' <full | wc -c"))
         .isEqualTo("4194304\n1048576");
-    Shell.run(d, "fallocate --zero-range --offset 10 --length 8M zeroed");
-    assertThat(Shell.run(d, "stat -c %s zeroed; tr -d '\\0' <zeroed | wc -c"))
+    ShellCommandRunner.run(d, "fallocate --zero-range --offset 10 --length 8M zeroed");
+    assertThat(ShellCommandRunner.run(d, "stat -c %s zeroed; tr -d '\\0' <zeroed | wc -c"))
         .isEqualTo("8388618\n10");
-    Shell.run(d, "fallocate --zero-range --keep-size --offset 4190000 --length 8M moved");
-    assertThat(Shell.run(d, "stat -c %s moved; tr -d '\\0' <moved | wc -c"))
+    ShellCommandRunner.run(
+        d, "fallocate --zero-range --keep-size --offset 4190000 --length 8M moved");
+    assertThat(ShellCommandRunner.run(d, "stat -c %s moved; tr -d '\\0' <moved | wc -c"))
         .isEqualTo("4194304\n4190000");
     for (String moves : List.of("--collapse-range", "--insert-range")) {
-      assertThat(Shell.run(d, "fallocate " + moves + " -o 1M -l 1M moved 2>&1 || true"))
+      assertThat(
+              ShellCommandRunner.run(d, "fallocate " + moves + " -o 1M -l 1M moved 2>&1 || true"))
           .contains("not supported");
     }
   }
 
   @Test
-  void whatIsChangedInAMappingIsNoHole() {
+  void dirtyMappedPageIsNotAHole() {
     python(
         """
         import mmap, os
@@ -225,33 +228,34 @@ class MountedOperationsTest {
 
   @Test
   void appendsAtTheEnd() {
-    Shell.run(d, "echo one > log && echo two >> log && echo three >> log");
+    ShellCommandRunner.run(d, "echo one > log && echo two >> log && echo three >> log");
 
-    assertThat(Shell.run(d, "cat log")).isEqualTo("one\ntwo\nthree");
+    assertThat(ShellCommandRunner.run(d, "cat log")).isEqualTo("one\ntwo\nthree");
   }
 
   @Test
   void truncatesUpAndDown() {
-    Shell.run(d, "printf 0123456789 > t && truncate -s 4 t");
-    assertThat(Shell.run(d, "cat t")).isEqualTo("0123");
+    ShellCommandRunner.run(d, "printf 0123456789 > t && truncate -s 4 t");
+    assertThat(ShellCommandRunner.run(d, "cat t")).isEqualTo("0123");
 
-    Shell.run(d, "truncate -s 8 t");
-    assertThat(Shell.run(d, "od -An -c t | tr -d ' '")).isEqualTo("0123\\0\\0\\0\\0");
+    ShellCommandRunner.run(d, "truncate -s 8 t");
+    assertThat(ShellCommandRunner.run(d, "od -An -c t | tr -d ' '")).isEqualTo("0123\\0\\0\\0\\0");
 
-    Shell.run(d, ": > t");
-    assertThat(Shell.run(d, "stat -c %s t")).isEqualTo("0");
+    ShellCommandRunner.run(d, ": > t");
+    assertThat(ShellCommandRunner.run(d, "stat -c %s t")).isEqualTo("0");
   }
 
   @Test
-  void theTimeOfBirthStays() throws IOException {
+  void birthTimeNeverChanges() throws IOException {
     long before = Instant.now().getEpochSecond();
-    Shell.run(d, "echo > born");
-    String born = Shell.run(d, "stat -c %W born");
+    ShellCommandRunner.run(d, "echo > born");
+    String born = ShellCommandRunner.run(d, "stat -c %W born");
     assertThat(Long.parseLong(born)).isBetween(before, Instant.now().getEpochSecond());
 
-    Shell.run(d, "touch -d @5 born && chmod 600 born && echo >> born && mv born other");
+    ShellCommandRunner.run(
+        d, "touch -d @5 born && chmod 600 born && echo >> born && mv born other");
 
-    assertThat(Shell.run(d, "stat -c %W other")).isEqualTo(born);
+    assertThat(ShellCommandRunner.run(d, "stat -c %W other")).isEqualTo(born);
   }
 
   @Test
@@ -259,13 +263,14 @@ class MountedOperationsTest {
     Files.writeString(d.resolve("a"), "x");
     Files.createLink(d.resolve("b"), d.resolve("a"));
 
-    assertThat(Shell.run(d, "stat -c '%h %i' a")).isEqualTo(Shell.run(d, "stat -c '%h %i' b"));
+    assertThat(ShellCommandRunner.run(d, "stat -c '%h %i' a"))
+        .isEqualTo(ShellCommandRunner.run(d, "stat -c '%h %i' b"));
     assertThat(Files.getAttribute(d.resolve("a"), "unix:nlink")).isEqualTo(2);
 
     Files.delete(d.resolve("a"));
     assertThat(Files.readString(d.resolve("b"))).isEqualTo("x");
     assertThat(Files.getAttribute(d.resolve("b"), "unix:nlink")).isEqualTo(1);
-    assertThat(Shell.outcome(d, "ln . e").exitCode()).isNotZero();
+    assertThat(ShellCommandRunner.outcome(d, "ln . e").exitCode()).isNotZero();
   }
 
   @Test
@@ -280,14 +285,14 @@ class MountedOperationsTest {
       c.write(ByteBuffer.wrap(new byte[] {1, 2, 3}));
       Files.delete(d.resolve("u"));
 
-      assertThat(Shell.run(d, "ls -A")).isEmpty();
+      assertThat(ShellCommandRunner.run(d, "ls -A")).isEmpty();
       assertThat(c.size()).isEqualTo(3);
       c.write(ByteBuffer.wrap(new byte[] {4}));
       ByteBuffer b = ByteBuffer.allocate(8);
       assertThat(c.read(b, 0)).isEqualTo(4);
       assertThat(fs.inodes()).isEqualTo(before + 1);
     }
-    Shell.run(d, "sync .");
+    ShellCommandRunner.run(d, "sync .");
     // The kernel sends RELEASE asynchronously after close; later requests queue behind it.
     while (fs.inodes() > before) {
       Thread.onSpinWait();
@@ -295,7 +300,7 @@ class MountedOperationsTest {
   }
 
   @Test
-  void whatIsHeldWithoutANameHasAttributes() {
+  void removedOpenInodesKeepTheirAttributes() {
     String held =
         """
         import os, stat
@@ -319,13 +324,16 @@ class MountedOperationsTest {
   }
 
   private void python(String program) {
-    assertThat(Shell.run(d, "python3 - <<'E' && echo done\n" + program + "E")).isEqualTo("done");
+    assertThat(ShellCommandRunner.run(d, "python3 - <<'E' && echo done\n" + program + "E"))
+        .isEqualTo("done");
   }
 
   /** Linux never passes such a lock to FUSE, so it cannot reach other mounts. */
   @Test
   void flockOnADirectoryExcludesProgramsOfTheSameMount() {
-    assertThat(Shell.run(d, "flock . flock -n . true || echo refused; flock -n . echo free"))
+    assertThat(
+            ShellCommandRunner.run(
+                d, "flock . flock -n . true || echo refused; flock -n . echo free"))
         .isEqualTo("refused\nfree");
   }
 
@@ -383,27 +391,30 @@ class MountedOperationsTest {
 
   @Test
   @Requires(Prerequisite.ROOT)
-  void whoeverMayNotKeepPrivilegesTakesThemAwayByWriting() {
-    Shell.run(d, "chmod 777 . && touch s && chown 1234:1234 s && chmod 6777 s");
+  void unprivilegedWriteClearsSetuidAndSetgid() {
+    ShellCommandRunner.run(d, "chmod 777 . && touch s && chown 1234:1234 s && chmod 6777 s");
     String asUser = "setpriv --reuid 1234 --regid 1234 --clear-groups ";
 
-    assertThat(Shell.run(d, asUser + "sh -c 'echo more >>s; stat -c %a s'")).isEqualTo("777");
-    assertThat(Shell.run(d, "chmod 6777 s; echo more >>s; stat -c %a s")).isEqualTo("6777");
-    assertThat(Shell.run(d, "chown 1234:1234 s; stat -c %a s")).isEqualTo("777");
-    assertThat(Shell.run(d, "chmod 6777 s; chown -h +1234 s; stat -c %a s")).isEqualTo("777");
+    assertThat(ShellCommandRunner.run(d, asUser + "sh -c 'echo more >>s; stat -c %a s'"))
+        .isEqualTo("777");
+    assertThat(ShellCommandRunner.run(d, "chmod 6777 s; echo more >>s; stat -c %a s"))
+        .isEqualTo("6777");
+    assertThat(ShellCommandRunner.run(d, "chown 1234:1234 s; stat -c %a s")).isEqualTo("777");
+    assertThat(ShellCommandRunner.run(d, "chmod 6777 s; chown -h +1234 s; stat -c %a s"))
+        .isEqualTo("777");
     python(
         "import os; os.chmod('s', 0o6777); os.chown('s', -1, -1); "
             + "assert os.stat('s').st_mode == 0o100777, oct(os.stat('s').st_mode)\n");
   }
 
   @Test
-  void symbolicLinksLeadToTheirTargets() throws IOException {
+  void resolvesSymbolicLinks() throws IOException {
     Files.writeString(d.resolve("a"), "x");
     Files.createSymbolicLink(d.resolve("s"), Path.of("a"));
 
     assertThat(Files.readSymbolicLink(d.resolve("s"))).isEqualTo(Path.of("a"));
     assertThat(Files.readString(d.resolve("s"))).isEqualTo("x");
-    assertThat(Shell.run(d, "stat -c '%F %s' s")).isEqualTo("symbolic link 1");
+    assertThat(ShellCommandRunner.run(d, "stat -c '%F %s' s")).isEqualTo("symbolic link 1");
   }
 
   @Test
@@ -416,9 +427,9 @@ class MountedOperationsTest {
     try (Stream<Path> list = Files.list(many)) {
       assertThat(list.distinct().count()).isEqualTo(3000);
     }
-    assertThat(Shell.run(d, "ls many | sort -u | wc -l")).isEqualTo("3000");
-    assertThat(Shell.run(d, "ls -la many | wc -l")).isEqualTo("3003");
-    assertThat(Shell.run(d, "find many -type f | wc -l")).isEqualTo("3000");
+    assertThat(ShellCommandRunner.run(d, "ls many | sort -u | wc -l")).isEqualTo("3000");
+    assertThat(ShellCommandRunner.run(d, "ls -la many | wc -l")).isEqualTo("3003");
+    assertThat(ShellCommandRunner.run(d, "find many -type f | wc -l")).isEqualTo("3000");
   }
 
   @Test
@@ -428,7 +439,7 @@ class MountedOperationsTest {
       Files.createFile(many.resolve("f" + i));
     }
 
-    Shell.run(d, "rm -r rm");
+    ShellCommandRunner.run(d, "rm -r rm");
 
     assertThat(many).doesNotExist();
   }
@@ -437,19 +448,19 @@ class MountedOperationsTest {
   void dotDotIsTheParent() throws IOException {
     Files.createDirectories(d.resolve("x/y"));
 
-    assertThat(Shell.run(d, "ls -ai x/y | awk '$2==\"..\" {print $1}'"))
-        .isEqualTo(Shell.run(d, "stat -c %i x"));
+    assertThat(ShellCommandRunner.run(d, "ls -ai x/y | awk '$2==\"..\" {print $1}'"))
+        .isEqualTo(ShellCommandRunner.run(d, "stat -c %i x"));
   }
 
   @Test
   void directoriesCountTheirChildren() throws IOException {
     Files.createDirectories(d.resolve("x/y"));
 
-    assertThat(Shell.run(d, "stat -c %h x")).isEqualTo("3");
+    assertThat(ShellCommandRunner.run(d, "stat -c %h x")).isEqualTo("3");
     assertThatThrownBy(() -> Files.delete(d.resolve("x")))
         .isInstanceOf(DirectoryNotEmptyException.class);
     Files.delete(d.resolve("x/y"));
-    assertThat(Shell.run(d, "stat -c %h x")).isEqualTo("2");
+    assertThat(ShellCommandRunner.run(d, "stat -c %h x")).isEqualTo("2");
     Files.delete(d.resolve("x"));
   }
 
@@ -473,17 +484,22 @@ class MountedOperationsTest {
     Files.writeString(d.resolve("a"), "A");
     Files.writeString(d.resolve("b"), "B");
 
-    assertThat(RenameAt2.call(d.resolve("a"), d.resolve("b"), RenameAt2.NO_REPLACE)).isEqualTo(-17);
-    assertThat(RenameAt2.call(d.resolve("a"), d.resolve("c"), RenameAt2.NO_REPLACE)).isZero();
-    assertThat(RenameAt2.call(d.resolve("b"), d.resolve("c"), RenameAt2.EXCHANGE)).isZero();
+    assertThat(RenameAt2Syscall.call(d.resolve("a"), d.resolve("b"), RenameAt2Syscall.NO_REPLACE))
+        .isEqualTo(-17);
+    assertThat(RenameAt2Syscall.call(d.resolve("a"), d.resolve("c"), RenameAt2Syscall.NO_REPLACE))
+        .isZero();
+    assertThat(RenameAt2Syscall.call(d.resolve("b"), d.resolve("c"), RenameAt2Syscall.EXCHANGE))
+        .isZero();
     assertThat(Files.readString(d.resolve("b"))).isEqualTo("A");
     assertThat(Files.readString(d.resolve("c"))).isEqualTo("B");
-    assertThat(RenameAt2.call(d.resolve("b"), d.resolve("none"), RenameAt2.EXCHANGE)).isEqualTo(-2);
-    assertThat(RenameAt2.call(d.resolve("b"), d.resolve("c"), RenameAt2.WHITEOUT)).isEqualTo(-22);
+    assertThat(RenameAt2Syscall.call(d.resolve("b"), d.resolve("none"), RenameAt2Syscall.EXCHANGE))
+        .isEqualTo(-2);
+    assertThat(RenameAt2Syscall.call(d.resolve("b"), d.resolve("c"), RenameAt2Syscall.WHITEOUT))
+        .isEqualTo(-22);
   }
 
   @Test
-  void exclusiveCreationFailsOnWhatIsThere() throws IOException {
+  void exclusiveCreateFailsOnExistingFile() throws IOException {
     Files.createFile(d.resolve("a"));
 
     assertThatThrownBy(() -> Files.createFile(d.resolve("a")))
@@ -499,30 +515,31 @@ class MountedOperationsTest {
     Instant time = Instant.ofEpochSecond(1_000_000_000L, 123_456_789);
     Files.setLastModifiedTime(a, FileTime.from(time));
 
-    assertThat(Shell.run(d, "stat -c '%a %Y' a")).isEqualTo("751 1000000000");
+    assertThat(ShellCommandRunner.run(d, "stat -c '%a %Y' a")).isEqualTo("751 1000000000");
     assertThat(Files.getLastModifiedTime(a).toInstant()).isEqualTo(time);
-    Shell.run(d, "touch -d 1960-01-02T03:04:05Z a");
+    ShellCommandRunner.run(d, "touch -d 1960-01-02T03:04:05Z a");
     assertThat(Files.getLastModifiedTime(a).toInstant())
         .isEqualTo(Instant.parse("1960-01-02T03:04:05Z"));
-    Shell.run(d, "touch a");
+    ShellCommandRunner.run(d, "touch a");
     assertThat(Files.getLastModifiedTime(a).toInstant()).isAfter(Instant.now().minusSeconds(10));
     if ("root".equals(System.getProperty("user.name"))) {
-      Shell.run(d, "chown 1234:5678 a");
-      assertThat(Shell.run(d, "stat -c '%u %g' a")).isEqualTo("1234 5678");
+      ShellCommandRunner.run(d, "chown 1234:5678 a");
+      assertThat(ShellCommandRunner.run(d, "stat -c '%u %g' a")).isEqualTo("1234 5678");
     }
   }
 
   @Test
   void keepsFifosAndNames() throws IOException {
-    Shell.run(d, "mkfifo p");
-    assertThat(Shell.run(d, "stat -c %F p")).isEqualTo("fifo");
+    ShellCommandRunner.run(d, "mkfifo p");
+    assertThat(ShellCommandRunner.run(d, "stat -c %F p")).isEqualTo("fifo");
 
     String name = "n".repeat(255);
     Files.createFile(d.resolve(name));
-    assertThat(Shell.run(d, "ls " + name)).isEqualTo(name);
-    assertThat(Shell.outcome(d, "touch n" + name).output()).contains("File name too long");
-    Shell.run(d, "touch \"$(printf 'b\\377y')\"");
-    assertThat(Shell.run(d, "ls | grep -a ^b | od -An -tx1")).isEqualTo("62 ff 79 0a");
+    assertThat(ShellCommandRunner.run(d, "ls " + name)).isEqualTo(name);
+    assertThat(ShellCommandRunner.outcome(d, "touch n" + name).output())
+        .contains("File name too long");
+    ShellCommandRunner.run(d, "touch \"$(printf 'b\\377y')\"");
+    assertThat(ShellCommandRunner.run(d, "ls | grep -a ^b | od -An -tx1")).isEqualTo("62 ff 79 0a");
   }
 
   @Test
@@ -596,14 +613,14 @@ class MountedOperationsTest {
   @Test
   void reportsSpace() throws IOException {
     assertThat(Files.getFileStore(d).getTotalSpace()).isEqualTo(1L << 36);
-    assertThat(Shell.run(d, "stat -f -c '%l' .")).isEqualTo("255");
+    assertThat(ShellCommandRunner.run(d, "stat -f -c '%l' .")).isEqualTo("255");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {":", "touch -d 2020-01-01 f"})
   void tarArchivesDataThatWasJustWrittenIntoAHole(String restoreTime) throws IOException {
     String archived =
-        Shell.run(
+        ShellCommandRunner.run(
             Files.createTempDirectory(d, "sparse"),
             """
             set -e; truncate -s 8M f; %1$s; test $(stat -c %%b f) = 0

@@ -30,7 +30,7 @@ public final class LeaseEntity {
   /** Starts the entity when other nodes need this node to participate in the cell. */
   public record Participate() implements LeaseCommand.Local {}
 
-  private record Answer(LeaseReply reply) implements LeaseCommand.Local {}
+  private record WrappedReply(LeaseReply reply) implements LeaseCommand.Local {}
 
   private LeaseEntity() {}
 
@@ -39,35 +39,39 @@ public final class LeaseEntity {
     return Behaviors.setup(
         context ->
             new Participant(
-                entityId, cell, leases, context.messageAdapter(LeaseReply.class, Answer::new)));
+                entityId,
+                cell,
+                leases,
+                context.messageAdapter(LeaseReply.class, WrappedReply::new)));
   }
 
-  private static final class Participant extends DurableStateBehavior<LeaseCommand, Remembered> {
+  private static final class Participant
+      extends DurableStateBehavior<LeaseCommand, PersistedLeaseState> {
     private final CellId cell;
     private final ActorRef<LeaseNodeCommand> leases;
-    private final ActorRef<LeaseReply> answers;
+    private final ActorRef<LeaseReply> replyAdapter;
 
     /** Requesters of a single-participant cell's lease, in reply order. */
-    private final Deque<ActorRef<LeaseReply>> asking = new ArrayDeque<>();
+    private final Deque<ActorRef<LeaseReply>> pendingRequesters = new ArrayDeque<>();
 
     Participant(
         String entityId,
         CellId cell,
         ActorRef<LeaseNodeCommand> leases,
-        ActorRef<LeaseReply> answers) {
+        ActorRef<LeaseReply> replyAdapter) {
       super(PersistenceId.ofUniqueId("Lease|" + entityId));
       this.cell = cell;
       this.leases = leases;
-      this.answers = answers;
+      this.replyAdapter = replyAdapter;
     }
 
     @Override
-    public Remembered emptyState() {
+    public PersistedLeaseState emptyState() {
       return new LeaseMemory(Epoch.NONE, 0);
     }
 
     @Override
-    public SignalHandler<Remembered> signalHandler() {
+    public SignalHandler<PersistedLeaseState> signalHandler() {
       return newSignalHandlerBuilder()
           .onSignal(RecoveryCompleted.class, (state, done) -> open(state.memory()))
           .build();
@@ -79,7 +83,7 @@ public final class LeaseEntity {
     }
 
     @Override
-    public CommandHandler<LeaseCommand, Remembered> commandHandler() {
+    public CommandHandler<LeaseCommand, PersistedLeaseState> commandHandler() {
       return newCommandHandlerBuilder()
           .forAnyState()
           .onCommand(
@@ -109,38 +113,39 @@ public final class LeaseEntity {
                 return Effect().none();
               })
           .onCommand(LeaseCommand.Close.class, this::close)
-          .onCommand(Answer.class, this::answer)
+          .onCommand(WrappedReply.class, this::onReply)
           .onCommand(Stop.class, stop -> Effect().stop())
           .build();
     }
 
-    private Effect<Remembered> acquire(Remembered state, LeaseCommand.Acquire m) {
+    private Effect<PersistedLeaseState> acquire(PersistedLeaseState state, LeaseCommand.Acquire m) {
       open(state.memory());
       boolean alone = m.view().isAlone();
       if (alone) {
-        asking.add(m.replyTo());
+        pendingRequesters.add(m.replyTo());
       }
       leases.tell(
-          new LeaseNodeActor.Acquire(cell, m.view(), m.duration(), alone ? answers : m.replyTo()));
+          new LeaseNodeActor.Acquire(
+              cell, m.view(), m.duration(), alone ? replyAdapter : m.replyTo()));
       return Effect().none();
     }
 
-    private Effect<Remembered> answer(Remembered state, Answer m) {
-      ActorRef<LeaseReply> asker = asking.poll();
-      if (asker == null) {
+    private Effect<PersistedLeaseState> onReply(PersistedLeaseState state, WrappedReply m) {
+      ActorRef<LeaseReply> requester = pendingRequesters.poll();
+      if (requester == null) {
         return Effect().none();
       }
       LeaseMemory memory = state.memory();
       if (m.reply() instanceof LeaseReply.Granted g && g.epoch().compareTo(memory.epoch()) > 0) {
         return Effect()
             .persist(new LeaseMemory(g.epoch(), memory.view()))
-            .thenRun(persisted -> asker.tell(g));
+            .thenRun(persisted -> requester.tell(g));
       }
-      asker.tell(m.reply());
+      requester.tell(m.reply());
       return Effect().none();
     }
 
-    private Effect<Remembered> close(Remembered state, LeaseCommand.Close m) {
+    private Effect<PersistedLeaseState> close(PersistedLeaseState state, LeaseCommand.Close m) {
       LeaseMemory memory = state.memory();
       if (memory.view() > m.view()) {
         open(memory);

@@ -11,7 +11,8 @@ import io.troupe.lsm.pekko.Essential;
  *     remembers
  * @param view all older views are closed
  */
-record LeaseMemory(Epoch epoch, long view) implements Remembered, KryoSerializable, Essential {
+record LeaseMemory(Epoch epoch, long view)
+    implements PersistedLeaseState, KryoSerializable, Essential {
   @Override
   public LeaseMemory memory() {
     return this;

@@ -8,7 +8,7 @@ import io.troupe.actors.lease.LeaseBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.flease.LeaseEvent;
-import io.troupe.lease.flease.LeaseNode;
+import io.troupe.lease.flease.LeaseStateMachine;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,16 +30,16 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Runs the {@link LeaseNode}: one actor for all cells of a node. All messages to one peer from one
- * turn of the mailbox are sent as one batch.
+ * Runs the {@link LeaseStateMachine}: one actor for all cells of a node. All messages to one peer
+ * from one turn of the mailbox are sent as one batch.
  */
 public final class LeaseNodeActor {
   /** The name of the system actor, by which other nodes find it. */
   public static final String NAME = "leases";
 
-  private static final Duration COMPLAIN = Duration.ofSeconds(10);
+  private static final Duration CLOCK_SKEW_LOG_INTERVAL = Duration.ofSeconds(10);
 
-  /** See {@link LeaseNode#open}. */
+  /** See {@link LeaseStateMachine#open}. */
   public record Open(CellId cell, long view, Epoch epoch) implements LeaseNodeCommand {}
 
   public record Acquire(CellId cell, CellView view, Duration duration, ActorRef<LeaseReply> replyTo)
@@ -76,15 +76,15 @@ public final class LeaseNodeActor {
    * Asks all holders to release their leases because the node is stopping. The reply is sent when
    * all have done so, or after the hand-over limit; remaining leases then expire.
    */
-  public record HandAllOver(ActorRef<Done> replyTo) implements LeaseNodeCommand {}
+  public record HandOverAll(ActorRef<Done> replyTo) implements LeaseNodeCommand {}
 
-  private record Gone(ActorRef<LeaseReply> watcher) implements LeaseNodeCommand {}
+  private record WatcherTerminated(ActorRef<LeaseReply> watcher) implements LeaseNodeCommand {}
 
   private record Tick() implements LeaseNodeCommand {}
 
   private record Flush() implements LeaseNodeCommand {}
 
-  private record Enough() implements LeaseNodeCommand {}
+  private record HandOverTimeout() implements LeaseNodeCommand {}
 
   private final ActorContext<LeaseNodeCommand> context;
   private final TimerScheduler<LeaseNodeCommand> timers;
@@ -92,16 +92,16 @@ public final class LeaseNodeActor {
   private final LeaseSettings settings;
   private final LeasePeers peers;
   private final Clock clock;
-  private final LeaseNode leases;
-  private final Map<CellId, List<ActorRef<LeaseReply>>> asking = new HashMap<>();
+  private final LeaseStateMachine leases;
+  private final Map<CellId, List<ActorRef<LeaseReply>>> requesters = new HashMap<>();
   private final Map<CellId, ActorRef<LeaseReply>> watchers = new HashMap<>();
   private final Map<ActorRef<LeaseReply>, Set<CellId>> watched = new HashMap<>();
   private final Map<CellId, NodeId> successors = new HashMap<>();
-  private final List<ActorRef<Done>> waitingForTheEnd = new ArrayList<>();
+  private final List<ActorRef<Done>> shutdownWaiters = new ArrayList<>();
   private boolean stopping;
   private boolean ticking;
   private boolean flushing;
-  private Instant complained = Instant.MIN;
+  private Instant lastSkewLog = Instant.MIN;
 
   private LeaseNodeActor(
       ActorContext<LeaseNodeCommand> context,
@@ -120,8 +120,8 @@ public final class LeaseNodeActor {
     this.peers = peers;
     this.clock = clock;
     this.leases =
-        new LeaseNode(
-            self, incarnation, settings.timing(), settings.limits(), this::heard, micros(began));
+        new LeaseStateMachine(
+            self, incarnation, settings.timing(), settings.limits(), this::onEvent, micros(began));
   }
 
   /**
@@ -168,17 +168,17 @@ public final class LeaseNodeActor {
 
   private Behavior<LeaseNodeCommand> receive() {
     return Behaviors.receive(LeaseNodeCommand.class)
-        .onMessage(LeaseBatch.class, m -> after(() -> receive(m)))
-        .onMessage(Open.class, m -> after(() -> open(m)))
-        .onMessage(Acquire.class, m -> after(() -> acquire(m)))
-        .onMessage(Hold.class, m -> after(() -> hold(m)))
-        .onMessage(Confirm.class, m -> after(() -> confirm(m)))
-        .onMessage(Release.class, m -> after(() -> release(m)))
-        .onMessage(HandOver.class, m -> after(() -> handOver(m)))
-        .onMessage(Close.class, m -> after(() -> close(m)))
-        .onMessage(HandAllOver.class, m -> after(() -> handAllOver(m)))
-        .onMessage(Gone.class, m -> after(() -> gone(m.watcher())))
-        .onMessage(Tick.class, m -> after(() -> leases.tick(now())))
+        .onMessage(LeaseBatch.class, m -> runStep(() -> receive(m)))
+        .onMessage(Open.class, m -> runStep(() -> open(m)))
+        .onMessage(Acquire.class, m -> runStep(() -> acquire(m)))
+        .onMessage(Hold.class, m -> runStep(() -> hold(m)))
+        .onMessage(Confirm.class, m -> runStep(() -> confirm(m)))
+        .onMessage(Release.class, m -> runStep(() -> release(m)))
+        .onMessage(HandOver.class, m -> runStep(() -> handOver(m)))
+        .onMessage(Close.class, m -> runStep(() -> close(m)))
+        .onMessage(HandOverAll.class, m -> runStep(() -> handOverAll(m)))
+        .onMessage(WatcherTerminated.class, m -> runStep(() -> onWatcherTerminated(m.watcher())))
+        .onMessage(Tick.class, m -> runStep(() -> leases.tick(now())))
         .onMessage(
             Flush.class,
             m -> {
@@ -186,11 +186,11 @@ public final class LeaseNodeActor {
               leases.flush((to, batch) -> peers.send(to, new LeaseBatch(self, batch)));
               return Behaviors.same();
             })
-        .onMessage(Enough.class, m -> after(this::answerTheEnd))
+        .onMessage(HandOverTimeout.class, m -> runStep(this::completeShutdown))
         .build();
   }
 
-  private Behavior<LeaseNodeCommand> after(Runnable step) {
+  private Behavior<LeaseNodeCommand> runStep(Runnable step) {
     step.run();
     if (!flushing && leases.hasOutgoing()) {
       // Flush after the messages already in the mailbox, which may add to the same batches.
@@ -231,8 +231,8 @@ public final class LeaseNodeActor {
   }
 
   private void acquire(Acquire m) {
-    List<ActorRef<LeaseReply>> all = asking.computeIfAbsent(m.cell(), c -> new ArrayList<>(1));
-    if (all.size() >= LeaseSettings.MAX_ASKING) {
+    List<ActorRef<LeaseReply>> all = requesters.computeIfAbsent(m.cell(), c -> new ArrayList<>(1));
+    if (all.size() >= LeaseSettings.MAX_PENDING_ACQUIRES) {
       refuse(m.cell(), "too many acquire requests are pending", m.replyTo());
       return;
     }
@@ -251,14 +251,14 @@ public final class LeaseNodeActor {
     if (cells == null) {
       cells = new HashSet<>();
       watched.put(m.watcher(), cells);
-      context.watchWith(m.watcher(), new Gone(m.watcher()));
+      context.watchWith(m.watcher(), new WatcherTerminated(m.watcher()));
     }
     cells.add(m.cell());
     leases.acquire(m.cell(), m.view(), m.duration().toNanos() / 1000, true, now());
   }
 
-  private void refuse(CellId cell, String reason, ActorRef<LeaseReply> who) {
-    who.tell(new LeaseReply.Refused(cell, reason, clock.instant().plus(settings.tick())));
+  private void refuse(CellId cell, String reason, ActorRef<LeaseReply> replyTo) {
+    replyTo.tell(new LeaseReply.Refused(cell, reason, clock.instant().plus(settings.tick())));
   }
 
   private void confirm(Confirm m) {
@@ -274,7 +274,7 @@ public final class LeaseNodeActor {
     if (leases.held(m.cell(), now()).isEmpty()) {
       unwatch(m.cell());
       if (stopping && isAllReleased()) {
-        answerTheEnd();
+        completeShutdown();
       }
     }
   }
@@ -293,10 +293,10 @@ public final class LeaseNodeActor {
     m.replyTo().tell(new LeaseReply.Closed(m.cell(), self, m.view(), instant(free)));
   }
 
-  private void handAllOver(HandAllOver m) {
+  private void handOverAll(HandOverAll m) {
     stopping = true;
-    waitingForTheEnd.add(m.replyTo());
-    timers.startSingleTimer(new Enough(), settings.handOverLimit());
+    shutdownWaiters.add(m.replyTo());
+    timers.startSingleTimer(new HandOverTimeout(), settings.handOverLimit());
     for (CellId cell : List.copyOf(watchers.keySet())) {
       if (leases.held(cell, now()).isPresent()) {
         handOver(new HandOver(cell, Optional.empty()));
@@ -306,7 +306,7 @@ public final class LeaseNodeActor {
       }
     }
     if (isAllReleased()) {
-      answerTheEnd();
+      completeShutdown();
     }
   }
 
@@ -314,14 +314,14 @@ public final class LeaseNodeActor {
     return watchers.isEmpty();
   }
 
-  private void answerTheEnd() {
+  private void completeShutdown() {
     // The last messages must be sent before the shutdown continues.
     leases.flush((to, batch) -> peers.send(to, new LeaseBatch(self, batch)));
-    waitingForTheEnd.forEach(r -> r.tell(Done.getInstance()));
-    waitingForTheEnd.clear();
+    shutdownWaiters.forEach(r -> r.tell(Done.getInstance()));
+    shutdownWaiters.clear();
   }
 
-  private void gone(ActorRef<LeaseReply> watcher) {
+  private void onWatcherTerminated(ActorRef<LeaseReply> watcher) {
     Set<CellId> cells = watched.remove(watcher);
     if (cells != null) {
       for (CellId cell : cells) {
@@ -347,14 +347,14 @@ public final class LeaseNodeActor {
     }
   }
 
-  private void heard(LeaseEvent event) {
+  private void onEvent(LeaseEvent event) {
     switch (event) {
       case LeaseEvent.Granted e ->
-          tellAll(e.cell(), new LeaseReply.Granted(e.cell(), e.epoch(), instant(e.until())));
+          replyToAll(e.cell(), new LeaseReply.Granted(e.cell(), e.epoch(), instant(e.until())));
       case LeaseEvent.Refused e ->
-          tellAll(e.cell(), new LeaseReply.Refused(e.cell(), e.reason(), instant(e.retryAt())));
+          replyToAll(e.cell(), new LeaseReply.Refused(e.cell(), e.reason(), instant(e.retryAt())));
       case LeaseEvent.Outdated e ->
-          tellAll(e.cell(), new LeaseReply.Outdated(e.cell(), e.newest()));
+          replyToAll(e.cell(), new LeaseReply.Outdated(e.cell(), e.newest()));
       case LeaseEvent.Lost e -> {
         ActorRef<LeaseReply> watcher = watchers.get(e.cell());
         if (watcher != null) {
@@ -363,7 +363,7 @@ public final class LeaseNodeActor {
         }
       }
       case LeaseEvent.Unopened e -> peers.wake(e.cell());
-      case LeaseEvent.ClocksApart e -> complain(e);
+      case LeaseEvent.ClockSkew e -> logClockSkew(e);
       case LeaseEvent.ClockSetBack(long micros) ->
           context
               .getLog()
@@ -371,12 +371,12 @@ public final class LeaseNodeActor {
                   "event=clock-set-back ms={} hint=\"lease state was reset: this node will not vote"
                       + " for {} ms; set the clock before starting a node\"",
                   micros / 1000,
-                  settings.timing().mute() / 1000);
+                  settings.timing().mutePeriod() / 1000);
     }
   }
 
-  private void tellAll(CellId cell, LeaseReply reply) {
-    List<ActorRef<LeaseReply>> all = asking.remove(cell);
+  private void replyToAll(CellId cell, LeaseReply reply) {
+    List<ActorRef<LeaseReply>> all = requesters.remove(cell);
     if (all != null) {
       all.forEach(r -> r.tell(reply));
     }
@@ -386,10 +386,10 @@ public final class LeaseNodeActor {
     }
   }
 
-  private void complain(LeaseEvent.ClocksApart e) {
+  private void logClockSkew(LeaseEvent.ClockSkew e) {
     Instant at = clock.instant();
-    if (at.isAfter(complained.plus(COMPLAIN))) {
-      complained = at;
+    if (at.isAfter(lastSkewLog.plus(CLOCK_SKEW_LOG_INTERVAL))) {
+      lastSkewLog = at;
       context
           .getLog()
           .error(

@@ -1,8 +1,8 @@
 package io.troupe.lease;
 
 import com.typesafe.config.Config;
-import io.troupe.lease.flease.Limits;
-import io.troupe.lease.flease.Timing;
+import io.troupe.lease.flease.LeaseResourceLimits;
+import io.troupe.lease.flease.LeaseTiming;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -12,9 +12,10 @@ import java.util.concurrent.TimeUnit;
  * @param tick interval at which timers are checked
  * @param handOverLimit how long a stopping node waits for holders to release their leases
  */
-public record LeaseSettings(Timing timing, Limits limits, Duration tick, Duration handOverLimit) {
+public record LeaseSettings(
+    LeaseTiming timing, LeaseResourceLimits limits, Duration tick, Duration handOverLimit) {
   /** Limit on unanswered acquire requests per cell; further requests are refused. */
-  static final int MAX_ASKING = 64;
+  static final int MAX_PENDING_ACQUIRES = 64;
 
   /**
    * Parses and validates the settings.
@@ -23,8 +24,8 @@ public record LeaseSettings(Timing timing, Limits limits, Duration tick, Duratio
    *     timeout
    */
   public static LeaseSettings of(Config c) {
-    Timing timing =
-        new Timing(
+    LeaseTiming timing =
+        new LeaseTiming(
             micros(c, "duration"),
             micros(c, "clock-drift"),
             micros(c, "message-timeout"),
@@ -32,7 +33,8 @@ public record LeaseSettings(Timing timing, Limits limits, Duration tick, Duratio
     int cells = c.getInt("max-cells");
     return new LeaseSettings(
         timing,
-        new Limits(cells, cells, Math.max(c.getInt("max-queued"), 1), c.getInt("max-batch")),
+        new LeaseResourceLimits(
+            cells, cells, Math.max(c.getInt("max-queued"), 1), c.getInt("max-batch")),
         c.getDuration("tick"),
         c.getDuration("hand-over-limit"));
   }

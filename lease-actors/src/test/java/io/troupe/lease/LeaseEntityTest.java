@@ -31,7 +31,7 @@ final class LeaseEntityTest {
 
   private static final NodeId SELF = new NodeId(new UUID(0, 1));
 
-  private static final LeasePeers NOBODY =
+  private static final LeasePeers NO_PEERS =
       new LeasePeers() {
         @Override
         public void send(NodeId to, LeaseBatch batch) {
@@ -66,7 +66,7 @@ final class LeaseEntityTest {
                 .withFallback(ConfigFactory.defaultReference())
                 .getConfig("troupe.lease"));
     ActorRef<LeaseNodeCommand> leases =
-        kit.spawn(LeaseNodeActor.create(SELF, settings, NOBODY, clock, () -> 1));
+        kit.spawn(LeaseNodeActor.create(SELF, settings, NO_PEERS, clock, () -> 1));
     participant = kit.spawn(LeaseEntity.create("node|cell", CELL, leases));
   }
 
@@ -82,7 +82,7 @@ final class LeaseEntityTest {
   }
 
   @Test
-  void aRestartWinsUnderAHigherEpochEvenWhereTheClockWentBack() {
+  void epochIncreasesAfterRestartEvenIfClockWentBack() {
     Epoch first = acquire();
     assertThat(acquire()).isEqualTo(first);
 

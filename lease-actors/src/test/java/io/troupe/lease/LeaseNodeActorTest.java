@@ -9,8 +9,8 @@ import io.troupe.actors.lease.CellView;
 import io.troupe.actors.lease.LeaseBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.actors.lease.LeaseReply;
-import io.troupe.lease.flease.Limits;
-import io.troupe.lease.flease.Timing;
+import io.troupe.lease.flease.LeaseResourceLimits;
+import io.troupe.lease.flease.LeaseTiming;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,8 +40,8 @@ final class LeaseNodeActorTest {
   private static final Duration LIMIT = Duration.ofSeconds(10);
   private static final LeaseSettings SETTINGS =
       new LeaseSettings(
-          new Timing(1_500_000, 10_000, 200_000, 3),
-          new Limits(100, 100, 1000, 100),
+          new LeaseTiming(1_500_000, 10_000, 200_000, 3),
+          new LeaseResourceLimits(100, 100, 1000, 100),
           Duration.ofMillis(10),
           Duration.ofMillis(300));
 
@@ -122,7 +122,7 @@ final class LeaseNodeActorTest {
   }
 
   @Test
-  void aWatcherIsToldOfTheWinOfRenewalsAndOfTheLoss() {
+  void watcherIsNotifiedOfGrantRenewalAndLoss() {
     TestProbe<LeaseReply> watcher = hold(A);
     LeaseReply.Granted won = watcher.expectMessageClass(LeaseReply.Granted.class, LIMIT);
     confirm(A, watcher);
@@ -139,7 +139,7 @@ final class LeaseNodeActorTest {
   }
 
   @Test
-  void theLeaseOfAWatcherThatHangsGoesToAnother() {
+  void hungWatcherLosesLeaseToStandby() {
     TestProbe<LeaseReply> hangs = hold(A);
     Epoch epoch = hangs.expectMessageClass(LeaseReply.Granted.class, LIMIT).epoch();
     TestProbe<LeaseReply> standby = hold(B);
@@ -148,7 +148,7 @@ final class LeaseNodeActorTest {
   }
 
   @Test
-  void aWatcherOfWhomNothingIsKnownIsToldSo() {
+  void unknownWatcherReceivesLost() {
     node(A).tell(new LeaseNodeActor.Open(CELL, 0, Epoch.NONE));
     TestProbe<LeaseReply> forgotten = kit.createTestProbe(LeaseReply.class);
     confirm(A, forgotten);
@@ -175,7 +175,7 @@ final class LeaseNodeActorTest {
   }
 
   @Test
-  void theEndOfTheWatcherIsTheEndOfItsLease() {
+  void watcherTerminationReleasesLease() {
     TestProbe<LeaseReply> watcher = hold(A);
     watcher.expectMessageClass(LeaseReply.Granted.class, LIMIT);
     TestProbe<LeaseReply> standby = hold(B);
@@ -189,12 +189,12 @@ final class LeaseNodeActorTest {
   }
 
   @Test
-  void aNodeThatStopsWaitsForItsOwnersButNotForever() {
+  void stoppingNodeWaitsForHoldersUntilTimeout() {
     TestProbe<LeaseReply> watcher = hold(A);
     Epoch epoch = watcher.expectMessageClass(LeaseReply.Granted.class, LIMIT).epoch();
     TestProbe<Done> end = kit.createTestProbe(Done.class);
 
-    node(A).tell(new LeaseNodeActor.HandAllOver(end.ref()));
+    node(A).tell(new LeaseNodeActor.HandOverAll(end.ref()));
     expect(watcher, LeaseReply.Wanted.class);
     end.expectNoMessage(Duration.ofMillis(50));
     node(A).tell(new LeaseNodeActor.Release(CELL, epoch));
@@ -202,22 +202,22 @@ final class LeaseNodeActorTest {
     hold(A).expectMessageClass(LeaseReply.Refused.class, LIMIT);
 
     expect(hold(B), LeaseReply.Granted.class);
-    node(B).tell(new LeaseNodeActor.HandAllOver(end.ref()));
+    node(B).tell(new LeaseNodeActor.HandOverAll(end.ref()));
     end.expectMessageClass(Done.class, LIMIT);
   }
 
   @Test
-  void tooManyWhoAskAreRefused() {
+  void excessAcquireRequestsAreRefused() {
     cutOff.add(A);
     node(A).tell(new LeaseNodeActor.Open(CELL, 0, Epoch.NONE));
     TestProbe<LeaseReply> probe = kit.createTestProbe(LeaseReply.class);
-    for (int i = 0; i <= LeaseSettings.MAX_ASKING; i++) {
+    for (int i = 0; i <= LeaseSettings.MAX_PENDING_ACQUIRES; i++) {
       node(A).tell(new LeaseNodeActor.Acquire(CELL, VIEW, LEASE, probe.ref()));
     }
 
     assertThat(probe.expectMessageClass(LeaseReply.Refused.class, LIMIT).reason())
         .contains("too many");
-    for (int i = 0; i < LeaseSettings.MAX_ASKING; i++) {
+    for (int i = 0; i < LeaseSettings.MAX_PENDING_ACQUIRES; i++) {
       assertThat(probe.expectMessageClass(LeaseReply.Refused.class, LIMIT).reason())
           .contains("no majority");
     }

@@ -4,7 +4,7 @@ import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileType;
-import io.troupe.actors.metrics.ClientActivity;
+import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.metrics.MeteredReply;
 import io.troupe.actors.metrics.MeteringInterceptor;
 import io.troupe.actors.metrics.OperationKind;
@@ -53,9 +53,9 @@ import org.apache.pekko.actor.typed.Behavior;
  * record patterns, so that a new component is a compile error here and cannot be dropped.
  */
 final class MetadataMeter {
-  private final ClientActivity activity;
+  private final ClientOperationMetrics activity;
 
-  MetadataMeter(ClientActivity activity) {
+  MetadataMeter(ClientOperationMetrics activity) {
     this.activity = activity;
   }
 

@@ -6,30 +6,30 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.metrics.ClientActivity;
+import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
-import io.troupe.lsm.group.GroupStart;
+import io.troupe.lsm.group.GroupMemberStorage;
+import io.troupe.lsm.group.GroupPositionReader;
 import io.troupe.lsm.group.GroupStore;
-import io.troupe.lsm.group.GroupView;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.file.FileEntity;
-import io.troupe.mrc.placement.ByFreeSpace;
-import io.troupe.mrc.placement.ByLevels;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import io.troupe.mrc.volume.Copies;
-import io.troupe.mrc.volume.GroupTenure;
-import io.troupe.mrc.volume.MemberReads;
+import io.troupe.mrc.placement.FreeSpacePlacement;
+import io.troupe.mrc.placement.HashedDirectoryPlacement;
+import io.troupe.mrc.volume.MrcSettings;
+import io.troupe.mrc.volume.RelaxedPartitionClient;
+import io.troupe.mrc.volume.RelaxedReadInterceptor;
+import io.troupe.mrc.volume.ReplicatedPartitionLeadership;
 import io.troupe.mrc.volume.VolumeEntity;
-import io.troupe.mrc.volume.VolumeSettings;
+import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.EntityIds;
 import io.troupe.sharding.EntityTypes;
 import io.troupe.sharding.Hosting;
-import io.troupe.sharding.Registry;
 import io.troupe.sharding.group.GroupIds;
-import io.troupe.sharding.group.Groups;
-import io.troupe.sharding.group.Memberships;
+import io.troupe.sharding.group.GroupMembershipReconciler;
+import io.troupe.sharding.group.ReplicationGroupHost;
 import java.time.Clock;
 import java.util.List;
 import java.util.Objects;
@@ -51,31 +51,34 @@ public final class MrcRole {
   /** The entities have their own threads, because reads of the LSM tree may block on the disk. */
   private static final String DISPATCHER = "troupe.dispatchers.metadata";
 
-  /** Volumes are not passivated to admit others; {@link Seats} limits their number instead. */
-  private static final int NEVER_PUSHED_OUT = Integer.MAX_VALUE;
+  /**
+   * Volumes are not passivated to admit others; {@link ActivePartitionLimit} limits their number
+   * instead.
+   */
+  private static final int NO_PASSIVATION_LIMIT = Integer.MAX_VALUE;
 
   private final ActorSystem<?> system;
-  private final VolumeSettings settings;
+  private final MrcSettings settings;
   private final Store store;
-  private final Registry registry;
+  private final DirViewCache dirViewCache;
   private final int spreadLevels;
   private final Clock clock = Clock.systemUTC();
   private final AtomicReference<@Nullable Entities> entities = new AtomicReference<>();
   private final PartitionGroups joined = new PartitionGroups();
-  private final Seats seats;
+  private final ActivePartitionLimit partitionLimit;
 
   /** Creates the role. Call {@link #started} once the entities are reachable. */
   public MrcRole(ActorSystem<?> system) {
     this.system = system;
-    this.settings = VolumeSettings.of(system.settings().config().getConfig("troupe"));
-    this.seats = new Seats(settings.maxActiveVolumes());
+    this.settings = MrcSettings.of(system.settings().config().getConfig("troupe"));
+    this.partitionLimit = new ActivePartitionLimit(settings.maxActiveVolumes());
     this.spreadLevels = system.settings().config().getInt("troupe.mrc.spread-levels");
     this.store = LsmStores.get(system).store();
-    this.registry = Registry.get(system);
-    GroupStart.names(GroupStore.of(store))
+    this.dirViewCache = DirViewCache.get(system);
+    GroupMemberStorage.names(GroupStore.of(store))
         .forEach(
             (group, name) -> {
-              if (!group.equals(GroupIds.DIRECTORY) && OsdSet.ofLog(PartitionId.of(name)) == 0) {
+              if (!group.equals(GroupIds.DIR) && OsdSet.ofLog(PartitionId.of(name)) == 0) {
                 joined.close(PartitionId.of(name));
               }
             });
@@ -88,7 +91,7 @@ public final class MrcRole {
             EntityTypes.VOLUME,
             context -> metered(behaviorOf(EntityIds.volume(context.getEntityId()))),
             new VolumeEntity.Stop(),
-            NEVER_PUSHED_OUT,
+            NO_PASSIVATION_LIMIT,
             DISPATCHER),
         new Hosting<>(
             EntityTypes.FILE,
@@ -99,18 +102,18 @@ public final class MrcRole {
   }
 
   /** Starts participating in the groups of this node's partitions. */
-  public void started(Entities all, Groups groups) {
+  public void started(Entities all, ReplicationGroupHost replicationGroupHost) {
     entities.set(all);
     LsmStores stores = LsmStores.get(system);
     stores.addRoute(joined::routeOf);
     system.systemActorOf(
         // One partition with unreadable records must not stop the others.
         Behaviors.supervise(
-                Memberships.create(
-                    registry,
+                GroupMembershipReconciler.create(
+                    dirViewCache,
                     all,
-                    groups,
-                    new Partitions(registry.self(), all, joined, stores),
+                    replicationGroupHost,
+                    new PartitionMembershipAdapter(dirViewCache.self(), all, joined, stores),
                     settings.leaseDuration()))
             .onFailure(SupervisorStrategy.resume()),
         "partitions",
@@ -122,7 +125,7 @@ public final class MrcRole {
   }
 
   private Optional<PartitionRecord> record(PartitionId partition) {
-    Optional<PartitionRecord> known = registry.view().partition(partition);
+    Optional<PartitionRecord> known = dirViewCache.view().partition(partition);
     if (known.isEmpty()) {
       entities().askForNewer();
     }
@@ -130,28 +133,31 @@ public final class MrcRole {
   }
 
   private Behavior<VolumeCommand> metered(Behavior<VolumeCommand> volume) {
-    return ClientActivity.of(system).map(a -> new MetadataMeter(a).around(volume)).orElse(volume);
+    return ClientOperationMetrics.of(system)
+        .map(a -> new MetadataMeter(a).around(volume))
+        .orElse(volume);
   }
 
   private Behavior<VolumeCommand> behaviorOf(PartitionId partition) {
     Optional<PartitionRecord> record = record(partition);
     if (record.isEmpty()) {
-      return Unknown.volume(partition);
+      return UnknownVolumeBehaviors.volume(partition);
     }
-    return seats.seat(
+    return partitionLimit.admit(
         partition,
         record.get().isReplicated() || joined.hasLog(partition)
             ? replicated(partition)
             : serving(partition, Optional.empty()));
   }
 
-  private Behavior<VolumeCommand> serving(PartitionId partition, Optional<GroupTenure> group) {
+  private Behavior<VolumeCommand> serving(
+      PartitionId partition, Optional<ReplicatedPartitionLeadership> group) {
     return VolumeEntity.create(
         partition,
         settings,
         entities(),
         store,
-        new ByFreeSpace(),
+        new FreeSpacePlacement(),
         directories(partition),
         group,
         () -> !joined.hasLog(partition),
@@ -160,43 +166,44 @@ public final class MrcRole {
 
   private DirectoryPlacement directories(PartitionId partition) {
     int partitions =
-        registry.view().volume(partition.volume()).map(v -> v.partitions().size()).orElse(1);
+        dirViewCache.view().volume(partition.volume()).map(v -> v.partitions().size()).orElse(1);
     return partitions == 1
         ? DirectoryPlacement.WITH_PARENT
-        : new ByLevels(partitions, spreadLevels);
+        : new HashedDirectoryPlacement(partitions, spreadLevels);
   }
 
   private Behavior<VolumeCommand> replicated(PartitionId partition) {
-    GroupTenure tenure =
-        new GroupTenure(
+    ReplicatedPartitionLeadership leadership =
+        new ReplicatedPartitionLeadership(
             () -> joined.mastership(partition),
-            () -> joined.hasRoom(partition),
-            () -> joined.getsRoom(partition),
+            () -> joined.hasSpace(partition),
+            () -> joined.willHaveSpace(partition),
             () -> joined.stepDown(partition),
-            () -> joined.handsOver(partition),
+            () -> joined.requestHandover(partition),
             clock);
-    return MemberReads.before(
-        serving(partition, Optional.of(tenure)),
+    return RelaxedReadInterceptor.intercept(
+        serving(partition, Optional.of(leadership)),
         partition,
         store,
-        new GroupView(store, GroupIds.of(partition))::position,
-        tenure::mayRead,
+        new GroupPositionReader(store, GroupIds.of(partition))::position,
+        leadership::mayRead,
         () -> entities().ask(partition, VolumeCommand.GetPosition::new, settings.requestTimeout()),
-        maxAge -> new Copies(entities(), registry, maxAge, settings.requestTimeout()),
+        maxAge ->
+            new RelaxedPartitionClient(entities(), dirViewCache, maxAge, settings.requestTimeout()),
         System::nanoTime);
   }
 
   private Behavior<FileCommand> file(FileId file) {
     Optional<PartitionRecord> record = record(file.partition());
     if (record.isEmpty()) {
-      return Unknown.file(file);
+      return UnknownVolumeBehaviors.file(file);
     }
     boolean replicated = record.get().isReplicated();
-    Supplier<Epoch> tenure =
+    Supplier<Epoch> masterEpoch =
         () ->
             replicated || joined.hasLog(file.partition())
                 ? joined.mastership(file.partition()).epoch()
-                : VolumeEntity.WITHOUT_LOG;
-    return FileEntity.create(file, entities(), settings.requestTimeout(), tenure);
+                : VolumeEntity.UNREPLICATED_EPOCH;
+    return FileEntity.create(file, entities(), settings.requestTimeout(), masterEpoch);
   }
 }

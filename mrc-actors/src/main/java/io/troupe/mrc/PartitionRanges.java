@@ -4,8 +4,8 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.pekko.PersistenceRanges;
+import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.namespace.PersistenceIds;
-import io.troupe.mrc.namespace.Table;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -17,21 +17,22 @@ import java.util.Set;
  */
 public final class PartitionRanges {
   /** Snapshots identify ranges by position, so newer tables must follow all the original ranges. */
-  private static final Set<Table> FIRST = EnumSet.range(Table.INODE, Table.HEAD);
+  private static final Set<NamespaceTable> ORIGINAL_TABLES =
+      EnumSet.range(NamespaceTable.INODE, NamespaceTable.HEAD);
 
   private PartitionRanges() {}
 
   /** Needs {@code lsm-journal.query-index = off}: its indices belong to the whole store. */
   public static GroupRanges of(PartitionId partition) {
     List<GroupRanges.Owned> owned = new ArrayList<>();
-    KeyRange records = KeyRange.prefix(Table.prefixOf(partition));
-    for (Table table : FIRST) {
+    KeyRange records = KeyRange.prefix(NamespaceTable.prefixOf(partition));
+    for (NamespaceTable table : ORIGINAL_TABLES) {
       owned.add(new GroupRanges.Owned(table.index(), records));
     }
     owned.addAll(PersistenceRanges.ofId(PersistenceIds.ofVolume(partition)));
     // The second bar terminates the partition number, so that the prefix of 1 does not match 10.
     owned.addAll(PersistenceRanges.ofPrefix(PersistenceIds.prefixOfFiles(partition)));
-    for (Table table : EnumSet.complementOf(EnumSet.copyOf(FIRST))) {
+    for (NamespaceTable table : EnumSet.complementOf(EnumSet.copyOf(ORIGINAL_TABLES))) {
       owned.add(new GroupRanges.Owned(table.index(), records));
     }
     return new GroupRanges(owned);

@@ -29,17 +29,17 @@ import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.mrc.placement.ByFreeSpace;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import io.troupe.mrc.volume.GroupTenure;
+import io.troupe.mrc.placement.FreeSpacePlacement;
+import io.troupe.mrc.volume.MrcSettings;
+import io.troupe.mrc.volume.ReplicatedPartitionLeadership;
 import io.troupe.mrc.volume.VolumeEntity;
-import io.troupe.mrc.volume.VolumeSettings;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.EntityTypes;
-import io.troupe.sharding.group.Group;
 import io.troupe.sharding.group.GroupIds;
-import io.troupe.sharding.group.GroupSpec;
-import io.troupe.sharding.group.Groups;
+import io.troupe.sharding.group.ReplicationGroupHandle;
+import io.troupe.sharding.group.ReplicationGroupHost;
+import io.troupe.sharding.group.ReplicationGroupSpec;
 import io.troupe.testkit.Eventually;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -79,24 +79,24 @@ final class LateCommitTest {
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(6, 1)), 0);
   private static final CellId CELL = CellId.ofPartition(PARTITION);
   private static final Duration LEASE = Duration.ofSeconds(10);
-  private static final VolumeSettings SETTINGS =
-      new VolumeSettings(
+  private static final MrcSettings SETTINGS =
+      new MrcSettings(
           256, 100, 100, 2, Duration.ofSeconds(10), LEASE, Duration.ofSeconds(5), 10, 10);
   private static final VolumePolicy POLICY =
       new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
 
   @TempDir Path dir;
-  private TestNode node;
+  private MrcNodeFixture node;
   private Entities entities;
   private final PartitionGroups joined = new PartitionGroups();
-  private Groups groups;
-  private Group group;
+  private ReplicationGroupHost replicationGroupHost;
+  private ReplicationGroupHandle group;
 
   private volatile boolean full;
-  private volatile boolean alone;
+  private volatile boolean isUnreplicated;
 
   /** The lease epoch of the unreplicated Volume. */
-  private volatile long soleEpoch;
+  private volatile long unreplicatedEpoch;
 
   /** Delays the next batch before its route is looked up. */
   private volatile Pause pause = Pause.none();
@@ -113,32 +113,34 @@ final class LateCommitTest {
 
   @BeforeEach
   void start() throws Exception {
-    node = TestNode.start(dir, CLUSTER);
+    node = MrcNodeFixture.start(dir, CLUSTER);
     node.online(new OsdId(new UUID(7, 1)));
     entities =
         Entities.over(
             node.system(),
-            TestNode.SELF,
+            MrcNodeFixture.SELF,
             Map.of(
                 EntityTypes.VOLUME, node.<ShardingEnvelope<VolumeCommand>>probe().ref(),
                 EntityTypes.FILE, node.<ShardingEnvelope<FileCommand>>probe().ref(),
                 EntityTypes.LEASE, lease(),
                 EntityTypes.REPLICA, node.<ShardingEnvelope<ReplicaCommand>>probe().ref()));
-    GroupSpec spec =
-        new GroupSpec(
+    ReplicationGroupSpec spec =
+        new ReplicationGroupSpec(
             GroupIds.of(PARTITION),
             PARTITION.toString(),
             CELL,
-            GroupSpec.Beginning.ADOPTING,
-            List.of(TestNode.SELF),
+            ReplicationGroupSpec.StartMode.ADOPTING,
+            List.of(MrcNodeFixture.SELF),
             PartitionRanges.of(PARTITION),
             LEASE);
-    groups = Groups.start(node.system(), TestNode.SELF, entities, new Filling());
+    replicationGroupHost =
+        ReplicationGroupHost.start(
+            node.system(), MrcNodeFixture.SELF, entities, new FillableStore());
     group =
-        groups
+        replicationGroupHost
             .join(spec, () -> {})
             .toCompletableFuture()
-            .get(TestNode.LIMIT.toSeconds(), TimeUnit.SECONDS);
+            .get(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     joined.put(PARTITION, group);
     LsmStores.get(node.system()).addRoute(this::route);
   }
@@ -150,7 +152,7 @@ final class LateCommitTest {
   }
 
   /** The node's store, which the test can make appear full to the group. */
-  private final class Filling implements GroupStore {
+  private final class FillableStore implements GroupStore {
     private final GroupStore store = GroupStore.of(node.store());
 
     @Override
@@ -174,7 +176,7 @@ final class LateCommitTest {
     }
 
     @Override
-    public boolean hasRoom() {
+    public boolean hasSpace() {
       return !full;
     }
   }
@@ -184,7 +186,7 @@ final class LateCommitTest {
     pause = Pause.none();
     now.reached().countDown();
     try {
-      assertThat(now.over().await(TestNode.LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      assertThat(now.over().await(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }
@@ -205,22 +207,25 @@ final class LateCommitTest {
                     Instant until = Instant.now().plus(LEASE);
                     hold.watcher().tell(new LeaseReply.Granted(CELL, next, until));
                   } else if (envelope.message() instanceof LeaseCommand.Acquire acquire) {
-                    soleEpoch = soleEpoch > 0 ? soleEpoch : group.mastership().epoch().number() + 1;
+                    unreplicatedEpoch =
+                        unreplicatedEpoch > 0
+                            ? unreplicatedEpoch
+                            : group.mastership().epoch().number() + 1;
                     Instant until = Instant.now().plus(LEASE);
                     acquire
                         .replyTo()
-                        .tell(new LeaseReply.Granted(CELL, new Epoch(soleEpoch), until));
+                        .tell(new LeaseReply.Granted(CELL, new Epoch(unreplicatedEpoch), until));
                   }
                   return Behaviors.same();
                 }));
   }
 
-  private void serves(Epoch after) {
+  private void awaitMastership(Epoch after) {
     Eventually.holds(
         "the group to serve",
-        TestNode.LIMIT,
+        MrcNodeFixture.TIMEOUT,
         () -> {
-          node.pass(Duration.ofMillis(200)); // members tick, and ask for the lease again
+          node.advanceTime(Duration.ofMillis(200)); // members tick, and ask for the lease again
           return group.mastership().isValid(Instant.now())
               && group.mastership().epoch().compareTo(after) > 0;
         });
@@ -229,16 +234,16 @@ final class LateCommitTest {
   private ActorRef<VolumeCommand> volume() {
     return volume(
         Optional.of(
-            new GroupTenure(
+            new ReplicatedPartitionLeadership(
                 () -> joined.mastership(PARTITION),
-                () -> joined.hasRoom(PARTITION),
-                () -> joined.getsRoom(PARTITION),
+                () -> joined.hasSpace(PARTITION),
+                () -> joined.willHaveSpace(PARTITION),
                 () -> joined.stepDown(PARTITION),
-                () -> joined.handsOver(PARTITION),
+                () -> joined.requestHandover(PARTITION),
                 Clock.systemUTC())));
   }
 
-  private ActorRef<VolumeCommand> volume(Optional<GroupTenure> tenure) {
+  private ActorRef<VolumeCommand> volume(Optional<ReplicatedPartitionLeadership> leadership) {
     return node.kit()
         .spawn(
             VolumeEntity.create(
@@ -246,10 +251,10 @@ final class LateCommitTest {
                 SETTINGS,
                 entities,
                 node.store(),
-                new ByFreeSpace(),
+                new FreeSpacePlacement(),
                 DirectoryPlacement.WITH_PARENT,
-                tenure,
-                () -> alone,
+                leadership,
+                () -> isUnreplicated,
                 Clock.systemUTC()));
   }
 
@@ -271,28 +276,28 @@ final class LateCommitTest {
   private Result<Attributes> lookup(ActorRef<VolumeCommand> volume, String name) {
     return this.<Attributes>ask(
             volume, r -> new VolumeCommand.Lookup(FileId.ROOT_INODE, Name.of(name), r))
-        .receiveMessage(TestNode.LIMIT);
+        .receiveMessage(MrcNodeFixture.TIMEOUT);
   }
 
   @Test
   void aBatchOfAnEarlierEpochIsNotWrittenUnderTheNext() throws Exception {
-    serves(Epoch.NONE);
+    awaitMastership(Epoch.NONE);
     ActorRef<VolumeCommand> first = volume();
     this.<Done>ask(first, r -> new VolumeCommand.Initialize(POLICY, r))
-        .expectMessage(TestNode.LIMIT, Result.ok(Done.DONE));
+        .expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(Done.DONE));
     Pause late = Pause.begun();
     pause = late;
     create(first, "a");
-    assertThat(late.reached().await(TestNode.LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(late.reached().await(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
     Epoch before = group.mastership().epoch();
     group.stepDown();
-    serves(before);
+    awaitMastership(before);
     ActorRef<VolumeCommand> second = volume();
     TestProbe<Result<CreatedFile>> created = create(second, "b");
     late.over().countDown();
 
-    Result<CreatedFile> b = created.receiveMessage(TestNode.LIMIT);
+    Result<CreatedFile> b = created.receiveMessage(MrcNodeFixture.TIMEOUT);
     assertThat(b).isInstanceOf(Result.Ok.class);
     assertThat(lookup(second, "b")).isEqualTo(Result.ok(b.orThrow().file().attributes()));
     assertThat(lookup(second, "a"))
@@ -303,24 +308,24 @@ final class LateCommitTest {
   /** Lease epochs and log epochs are unrelated, but can have the same number. */
   @Test
   void aBatchFromBeforeTheLogIsNotWrittenUnderAnEpochOfTheSameNumber() throws Exception {
-    serves(Epoch.NONE);
+    awaitMastership(Epoch.NONE);
     joined.remove(PARTITION);
-    alone = true;
+    isUnreplicated = true;
     ActorRef<VolumeCommand> sole = volume(Optional.empty());
     this.<Done>ask(sole, r -> new VolumeCommand.Initialize(POLICY, r))
-        .expectMessage(TestNode.LIMIT, Result.ok(Done.DONE));
+        .expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(Done.DONE));
     Pause late = Pause.begun();
     pause = late;
     create(sole, "a");
-    assertThat(late.reached().await(TestNode.LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(late.reached().await(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
-    while (group.mastership().epoch().number() < soleEpoch) {
+    while (group.mastership().epoch().number() < unreplicatedEpoch) {
       Epoch before = group.mastership().epoch();
       group.stepDown();
-      serves(before);
+      awaitMastership(before);
     }
-    assertThat(group.mastership().epoch().number()).isEqualTo(soleEpoch);
-    alone = false;
+    assertThat(group.mastership().epoch().number()).isEqualTo(unreplicatedEpoch);
+    isUnreplicated = false;
     joined.put(PARTITION, group);
     late.over().countDown();
 
@@ -328,32 +333,34 @@ final class LateCommitTest {
   }
 
   @Test
-  void aDiskThatIsFullBehindABatchCostsNoMastership() throws Exception {
-    serves(Epoch.NONE);
+  void diskFillingDuringCommitKeepsMastership() throws Exception {
+    awaitMastership(Epoch.NONE);
     Epoch epoch = group.mastership().epoch();
     ActorRef<VolumeCommand> volume = volume();
     this.<Done>ask(volume, r -> new VolumeCommand.Initialize(POLICY, r))
-        .expectMessage(TestNode.LIMIT, Result.ok(Done.DONE));
+        .expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(Done.DONE));
     Pause late = Pause.begun();
     pause = late;
     TestProbe<Result<CreatedFile>> created = create(volume, "a");
-    assertThat(late.reached().await(TestNode.LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(late.reached().await(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
     full = true;
     late.over().countDown();
 
-    failed(Errno.EAGAIN, created.receiveMessage(TestNode.LIMIT)); // the retry learns the cause
-    failed(Errno.ENOSPC, create(volume, "a").receiveMessage(TestNode.LIMIT));
+    failed(
+        Errno.EAGAIN, created.receiveMessage(MrcNodeFixture.TIMEOUT)); // the retry learns the cause
+    failed(Errno.ENOSPC, create(volume, "a").receiveMessage(MrcNodeFixture.TIMEOUT));
     failed(Errno.ENOENT, lookup(volume, "a"));
     full = false;
     Eventually.holds(
         "room",
-        TestNode.LIMIT,
+        MrcNodeFixture.TIMEOUT,
         () -> {
-          node.pass(Duration.ofMillis(200));
-          return group.hasRoom();
+          node.advanceTime(Duration.ofMillis(200));
+          return group.hasSpace();
         });
-    assertThat(create(volume, "a").receiveMessage(TestNode.LIMIT)).isInstanceOf(Result.Ok.class);
+    assertThat(create(volume, "a").receiveMessage(MrcNodeFixture.TIMEOUT))
+        .isInstanceOf(Result.Ok.class);
     assertThat(group.mastership().epoch()).isEqualTo(epoch);
   }
 
@@ -364,17 +371,17 @@ final class LateCommitTest {
 
   /** Otherwise this node's later writes to the partition would wait forever behind the proposal. */
   @Test
-  void whatIsProposedToAMemberThatIsGoneFails() throws Exception {
-    serves(Epoch.NONE);
+  void proposalToDepartedMemberFails() throws Exception {
+    awaitMastership(Epoch.NONE);
     assertThat(
-            groups
+            replicationGroupHost
                 .leave(GroupIds.of(PARTITION), PartitionRanges.of(PARTITION), Integer.MAX_VALUE)
                 .toCompletableFuture()
-                .get(TestNode.LIMIT.toSeconds(), TimeUnit.SECONDS))
+                .get(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
         .isTrue();
 
     assertThat(group.propose(new WriteBatch(), new Epoch(2)).toCompletableFuture())
-        .failsWithin(TestNode.LIMIT)
+        .failsWithin(MrcNodeFixture.TIMEOUT)
         .withThrowableThat()
         .withMessageContaining("has left");
   }

@@ -8,7 +8,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.metrics.ClientActivity;
+import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.metrics.MeteredReply;
 import io.troupe.actors.metrics.OperationKind;
 import io.troupe.actors.metrics.OperationOutcome;
@@ -19,11 +19,11 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.Test;
 
 final class MetadataMeterTest {
-  private final ClientActivity activity = new ClientActivity();
+  private final ClientOperationMetrics activity = new ClientOperationMetrics();
   private final MetadataMeter meter = new MetadataMeter(activity);
 
   @Test
-  void countsTheChangesOfAWriteBackBatchAsFarAsTheyWereTaken() {
+  void countsOnlyProcessedChangesOfWriteBackBatch() {
     TestInbox<Result<Taken>> client = TestInbox.create();
     Deferred unlink = new Deferred.Unlink(FileTime.EPOCH, 1, Name.of("a"), 2);
     var batch =

@@ -30,7 +30,8 @@ public final class Main {
     }
     // Initialize logging on this thread, before several threads begin to log.
     Logger log = LoggerFactory.getLogger(Main.class);
-    Thread.setDefaultUncaughtExceptionHandler((thread, why) -> ended(log, thread, why));
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, why) -> onUncaughtException(log, thread, why));
     System.exit(TroupeCommand.run(args));
   }
 
@@ -62,7 +63,7 @@ public final class Main {
    * would stay in the cluster but do only part of its work. After an error such as out of memory, a
    * clean shutdown may never finish; acknowledged data is already on disk.
    */
-  private static void ended(Logger log, Thread thread, Throwable why) {
+  private static void onUncaughtException(Logger log, Thread thread, Throwable why) {
     if (why instanceof Error) {
       System.err.println(
           "troupe: exiting after a fatal error in thread " + thread.getName() + ": " + why);

@@ -48,7 +48,7 @@ final class ArchitectureTest {
   @ArchTest static final ArchRule FUSE = uses("fuse", "actors", "gateway");
 
   @ArchTest
-  static final ArchRule THE_ENGINE_KNOWS_NO_PEKKO =
+  static final ArchRule LSM_ENGINE_DOES_NOT_USE_PEKKO =
       noClasses()
           .that()
           .resideInAPackage("io.troupe.lsm..")
@@ -59,7 +59,7 @@ final class ArchitectureTest {
           .resideInAPackage("org.apache.pekko..");
 
   @ArchTest
-  static final ArchRule THE_BRIDGE_KNOWS_NO_ACTORS_AT_WORK =
+  static final ArchRule FUSE_DOES_NOT_USE_PEKKO =
       noClasses()
           .that()
           .resideInAPackage("io.troupe.fuse..")

@@ -7,9 +7,9 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.metrics.ClientActivity;
+import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.security.Bearer;
+import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
@@ -17,27 +17,27 @@ import io.troupe.actors.stream.Referral;
 import io.troupe.actors.stream.StreamSettings;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.osd.access.Capabilities;
-import io.troupe.osd.move.ClusterMrcs;
-import io.troupe.osd.move.Emptying;
-import io.troupe.osd.names.DamagedFiles;
-import io.troupe.osd.persistence.ReplicaJournal;
-import io.troupe.osd.replica.BatchTask;
-import io.troupe.osd.replica.Elsewhere;
-import io.troupe.osd.replica.ObjectTask;
+import io.troupe.osd.access.CapabilityVerifier;
+import io.troupe.osd.move.OsdDrainer;
+import io.troupe.osd.move.OsdToMrcClient;
+import io.troupe.osd.names.DamagedFileReporter;
+import io.troupe.osd.persistence.ReplicaPersistence;
+import io.troupe.osd.replica.MigrationClient;
+import io.troupe.osd.replica.ObjectBatchTask;
+import io.troupe.osd.replica.ObjectIoTask;
 import io.troupe.osd.replica.ReplicaEntity;
-import io.troupe.osd.set.HealingPace;
-import io.troupe.osd.set.OsdSets;
-import io.troupe.osd.set.ReadSharing;
+import io.troupe.osd.set.ReadLoadBalancer;
+import io.troupe.osd.set.RecoveryThrottle;
+import io.troupe.osd.set.ReplicaSetHost;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.Scrubber;
+import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.EntityIds;
 import io.troupe.sharding.EntityTypes;
 import io.troupe.sharding.Hosting;
-import io.troupe.sharding.Registry;
-import io.troupe.sharding.group.Groups;
-import io.troupe.sharding.group.Memberships;
+import io.troupe.sharding.group.GroupMembershipReconciler;
+import io.troupe.sharding.group.ReplicationGroupHost;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -71,35 +71,35 @@ public final class OsdRole implements AutoCloseable {
   private static final String DISPATCHER = "troupe.dispatchers.disk";
 
   /** Shorter than the timeout of the shutdown phase in application.conf. */
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(9);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(9);
 
   /** How often the entities of files with a pending purge or migration are woken. */
   private static final Duration WAKE_INTERVAL = Duration.ofSeconds(10);
 
-  private static final long LOGGED_BY_A_USE = 4096;
+  private static final long WAL_BYTES_PER_REQUEST = 4096;
 
   private final ActorSystem<?> system;
   private final Path objects;
   private final OsdId osd;
   private final OsdSettings settings;
-  private final ReplicaJournal journal;
+  private final ReplicaPersistence journal;
   private final ObjectStore store;
   private final Executor disk;
   private final Scrubber scrubber;
-  private final Elsewhere elsewhere;
-  private final DamagedFiles damaged = new DamagedFiles();
-  private final ReadSharing sharing;
+  private final MigrationClient migrationClient;
+  private final DamagedFileReporter damaged = new DamagedFileReporter();
+  private final ReadLoadBalancer sharing;
   private final long openedAt = System.nanoTime();
   private final LongAdder clientRequests = new LongAdder();
-  private final Optional<DataMeter> meter;
+  private final Optional<ClientIoMeter> meter;
   private final AtomicBoolean closed = new AtomicBoolean();
   private @Nullable ObjectStreamServer server;
-  private volatile @Nullable OsdSets sets;
+  private volatile @Nullable ReplicaSetHost sets;
 
   /** Whether this OSD was draining at the previous check. */
-  private volatile boolean drained;
+  private volatile boolean wasDraining;
 
-  private volatile @Nullable Emptying emptying;
+  private volatile @Nullable OsdDrainer osdDrainer;
   private volatile Optional<BiConsumer<FileId, ReplicaCommand.CopyRange>> copier = Optional.empty();
 
   private OsdRole(
@@ -107,20 +107,20 @@ public final class OsdRole implements AutoCloseable {
       Path objects,
       OsdId osd,
       OsdSettings settings,
-      ReplicaJournal journal,
+      ReplicaPersistence journal,
       ObjectStore store,
       Executor disk) {
     this.system = system;
-    this.meter = ClientActivity.of(system).map(DataMeter::new);
+    this.meter = ClientOperationMetrics.of(system).map(ClientIoMeter::new);
     this.objects = objects;
     this.osd = osd;
     this.settings = settings;
     this.journal = journal;
     this.store = store;
     this.disk = disk;
-    this.scrubber = new Scrubber(settings.scrubInterval(), Clock.systemUTC(), damaged::found);
-    this.elsewhere = new Elsewhere(settings.healBytesPerSecond());
-    this.sharing = new ReadSharing(settings.sharesReads());
+    this.scrubber = new Scrubber(settings.scrubInterval(), Clock.systemUTC(), damaged::onDamaged);
+    this.migrationClient = new MigrationClient(settings.healBytesPerSecond());
+    this.sharing = new ReadLoadBalancer(settings.sharesReads());
     scrubber.add(store);
   }
 
@@ -130,7 +130,7 @@ public final class OsdRole implements AutoCloseable {
    */
   public static OsdRole open(ActorSystem<?> system, Path objects, OsdId osd) throws IOException {
     OsdSettings settings = OsdSettings.of(system.settings().config().getConfig("troupe.osd"));
-    ReplicaJournal journal = new ReplicaJournal(system);
+    ReplicaPersistence journal = new ReplicaPersistence(system);
     ObjectStore store =
         ObjectStore.open(
             objects,
@@ -162,7 +162,7 @@ public final class OsdRole implements AutoCloseable {
           EntityIds.ReplicaId id = EntityIds.replica(context.getEntityId());
           Behavior<ReplicaCommand> entity =
               Behaviors.intercept(
-                  () -> new ToCopier(id.file()),
+                  () -> new CopyRangeInterceptor(id.file()),
                   replica(
                       id, self -> context.getShard().tell(new ClusterSharding.Passivate<>(self))));
           return meter.isEmpty() ? entity : meter.get().around(id.file(), entity);
@@ -173,7 +173,7 @@ public final class OsdRole implements AutoCloseable {
   }
 
   /** Sets the handler of server-side copy requests. The handler must not block. */
-  public void copiesBy(BiConsumer<FileId, ReplicaCommand.CopyRange> client) {
+  public void setCopyRangeHandler(BiConsumer<FileId, ReplicaCommand.CopyRange> client) {
     copier = Optional.of(client);
   }
 
@@ -181,10 +181,11 @@ public final class OsdRole implements AutoCloseable {
    * Diverts server-side copies from the entity to an internal client, which then writes to the
    * entity.
    */
-  private final class ToCopier extends BehaviorInterceptor<ReplicaCommand, ReplicaCommand> {
+  private final class CopyRangeInterceptor
+      extends BehaviorInterceptor<ReplicaCommand, ReplicaCommand> {
     private final FileId file;
 
-    ToCopier(FileId file) {
+    CopyRangeInterceptor(FileId file) {
       super(ReplicaCommand.class);
       this.file = file;
     }
@@ -204,53 +205,58 @@ public final class OsdRole implements AutoCloseable {
 
   private Behavior<ReplicaCommand> replica(
       EntityIds.ReplicaId id, Consumer<ActorRef<ReplicaCommand>> end) {
-    OsdSets all = sets;
-    if (OsdSets.isSegment(id.file())) {
-      return all == null ? OsdSets.none(end) : all.segment(id.file(), disk);
+    ReplicaSetHost all = sets;
+    if (ReplicaSetHost.isSegment(id.file())) {
+      return all == null ? ReplicaSetHost.unavailable(end) : all.segment(id.file(), disk);
     }
     if (id.osd().isSet()) {
-      return all == null ? OsdSets.none(end) : all.replica(id.osd().set(), id.file(), disk, end);
+      return all == null
+          ? ReplicaSetHost.unavailable(end)
+          : all.replica(id.osd().set(), id.file(), disk, end);
     }
     return ReplicaEntity.create(
         () -> store.open(id.file()),
         settings,
         disk,
-        ReplicaEntity.Service.ALWAYS,
+        ReplicaEntity.ServingState.ALWAYS,
         end,
-        Optional.of(new ReplicaEntity.Place(id.osd(), id.file(), elsewhere, openedAt)));
+        Optional.of(
+            new ReplicaEntity.MigrationContext(id.osd(), id.file(), migrationClient, openedAt)));
   }
 
   /** Starts this node's participation in its replica sets. */
-  public void started(Entities entities, Groups groups, StreamSettings streams) {
-    Registry registry = Registry.get(system);
-    store.ranking().tellWhen(() -> registry.view().protocol() >= Protocol.REWRITES);
-    ObjectStreamClient client = ObjectStreamClient.startBesideServers(streams);
-    elsewhere.connect(entities, registry, client);
-    ClusterMrcs mrcs = new ClusterMrcs(entities, registry, osd);
-    emptying = new Emptying(mrcs);
+  public void started(
+      Entities entities, ReplicationGroupHost replicationGroupHost, StreamSettings streams) {
+    DirViewCache dirViewCache = DirViewCache.get(system);
+    store.sequencer().enableReplayWhen(() -> dirViewCache.view().protocol() >= Protocol.REWRITES);
+    ObjectStreamClient client = ObjectStreamClient.startWithInProcessLinks(streams);
+    migrationClient.connect(entities, dirViewCache, client);
+    OsdToMrcClient mrcs = new OsdToMrcClient(entities, dirViewCache, osd);
+    osdDrainer = new OsdDrainer(mrcs);
     damaged.connect(mrcs);
-    OsdSets all =
-        new OsdSets(
+    ReplicaSetHost all =
+        new ReplicaSetHost(
             objects.resolve("sets"),
             LsmStores.get(system).store(),
             journal,
-            registry,
+            dirViewCache,
             entities,
             client,
-            elsewhere,
+            migrationClient,
             settings,
             system.dispatchers().lookup(DispatcherSelector.blocking()),
             scrubber,
             sharing,
             healingPace());
-    if (!store.hasLost() && LsmStores.get(system).store().losses("").isEmpty()) {
-      all.removeLeft();
+    if (!store.hasIndexLoss() && LsmStores.get(system).store().losses("").isEmpty()) {
+      all.deleteOrphanedReplicas();
     }
     sets = all;
     system.systemActorOf(
         // One set with unreadable records must not stop the others.
         Behaviors.supervise(
-                Memberships.create(registry, entities, groups, all, settings.leaseDuration()))
+                GroupMembershipReconciler.create(
+                    dirViewCache, entities, replicationGroupHost, all, settings.leaseDuration()))
             .onFailure(SupervisorStrategy.resume()),
         "osd-sets",
         DispatcherSelector.fromConfig(DISPATCHER));
@@ -260,12 +266,12 @@ public final class OsdRole implements AutoCloseable {
    * Detects client writes through other OSDs from the growth of the log. It counts bytes, not
    * commits, because a set that waits for a new member makes several empty commits a second.
    */
-  private HealingPace healingPace() {
+  private RecoveryThrottle healingPace() {
     Store records = LsmStores.get(system).store();
-    return new HealingPace(
+    return new RecoveryThrottle(
         settings.healBytesPerSecond(),
         settings.healSharePercent(),
-        () -> clientRequests.sum() + records.stats().walBytes() / LOGGED_BY_A_USE,
+        () -> clientRequests.sum() + records.stats().walBytes() / WAL_BYTES_PER_REQUEST,
         System.nanoTime());
   }
 
@@ -283,9 +289,13 @@ public final class OsdRole implements AutoCloseable {
    * clients.
    */
   public StreamEndpoint serve(
-      Entities entities, StreamSettings streams, String host, Capabilities.Secrets secrets) {
-    Capabilities capabilities =
-        new Capabilities(osd, secrets, InstantSource.system(), streams.security()::refusedRequest);
+      Entities entities,
+      StreamSettings streams,
+      String host,
+      CapabilityVerifier.SigningKeySource signingKeySource) {
+    CapabilityVerifier capabilityVerifier =
+        new CapabilityVerifier(
+            osd, signingKeySource, InstantSource.system(), streams.tlsContext()::logRefusedRequest);
     system
         .scheduler()
         .scheduleWithFixedDelay(
@@ -294,7 +304,7 @@ public final class OsdRole implements AutoCloseable {
             () -> {
               drain();
               store
-                  .toBeCleared()
+                  .filesWithPendingWork()
                   .forEach(file -> entities.tell(osd, file, new ReplicaEntity.Wake()));
             },
             system.executionContext());
@@ -303,34 +313,37 @@ public final class OsdRole implements AutoCloseable {
             streams,
             host,
             (request, payload, responder) -> {
-              if (!capabilities.admit(request, payload, responder)) {
+              if (!capabilityVerifier.admit(request, payload, responder)) {
                 return;
               }
               if (request.kind() == ObjectRequest.Kind.READ
                   && request.lengthBytes() >= Referral.LEAST_BYTES) {
-                sharing.asked(request.lengthBytes(), System.nanoTime());
+                sharing.recordRead(request.lengthBytes(), System.nanoTime());
               }
-              if (!OsdSets.isSegment(request.file()) || request.referral().isPresent()) {
+              if (!ReplicaSetHost.isSegment(request.file()) || request.referral().isPresent()) {
                 clientRequests.increment();
               }
-              ObjectTask task = new ObjectTask(request, payload, responder);
-              dispatch(meter.isEmpty() ? task : meter.get().meter(task), entities, capabilities);
+              ObjectIoTask task = new ObjectIoTask(request, payload, responder);
+              dispatch(
+                  meter.isEmpty() ? task : meter.get().meter(task), entities, capabilityVerifier);
             });
     server = started;
     return started.endpoint();
   }
 
-  private void dispatch(ObjectTask task, Entities entities, Capabilities capabilities) {
+  private void dispatch(
+      ObjectIoTask task, Entities entities, CapabilityVerifier capabilityVerifier) {
     ObjectRequest request = task.request();
     FileId file = request.file();
     OsdId owner = request.set() == 0 ? osd : OsdId.ofSet(request.set());
     if (request.kind() != ObjectRequest.Kind.BATCH) {
       entities.tellHere(owner, file, task);
-    } else if (file.inode() != FileId.ROOT_INODE || OsdSets.isSegment(file)) {
-      task.answer().failed(Errno.EINVAL, "a batch must name the root inode of a volume");
+    } else if (file.inode() != FileId.ROOT_INODE || ReplicaSetHost.isSegment(file)) {
+      task.responder().failed(Errno.EINVAL, "a batch must name the root inode of a volume");
     } else {
-      Optional<Bearer> guest = task.answer().guest();
-      entities.tellHere(owner, file, new BatchTask(task, m -> capabilities.permits(guest, m)));
+      Optional<CertificateSubject> guest = task.responder().untrustedClient();
+      entities.tellHere(
+          owner, file, new ObjectBatchTask(task, m -> capabilityVerifier.permits(guest, m)));
     }
   }
 
@@ -346,28 +359,30 @@ public final class OsdRole implements AutoCloseable {
    * Returns the bytes of data that no other OSD has, or empty if they are not counted yet. During a
    * drain the result is at least 1 while any file is still placed here.
    */
-  public Optional<Long> onlyHere() {
-    Emptying moves = emptying;
+  public Optional<Long> unreplicatedBytes() {
+    OsdDrainer drainer = osdDrainer;
     Optional<Long> bytes = store.contentBytes();
-    return moves == null || moves.isDone() || !drains() ? bytes : bytes.map(b -> Math.max(1, b));
+    return drainer == null || drainer.isDone() || !isDraining()
+        ? bytes
+        : bytes.map(b -> Math.max(1, b));
   }
 
   /** Returns why a drain cannot migrate any of the remaining data. */
-  public Optional<String> whyItStays() {
-    Emptying moves = emptying;
-    return moves == null ? Optional.empty() : moves.stays();
+  public Optional<String> drainBlockedReason() {
+    OsdDrainer drainer = osdDrainer;
+    return drainer == null ? Optional.empty() : drainer.blockedReason();
   }
 
   /**
    * Returns the number of files with unreplicated data here. Counted only during a drain, to show
    * its progress.
    */
-  public Optional<Long> filesOnlyHere() {
+  public Optional<Long> unreplicatedFiles() {
     return store.files();
   }
 
-  private boolean drains() {
-    return Registry.get(system)
+  private boolean isDraining() {
+    return DirViewCache.get(system)
         .view()
         .service(osd.node())
         .filter(ServiceStatus::drains)
@@ -376,39 +391,39 @@ public final class OsdRole implements AutoCloseable {
 
   /** Starts a drain one interval late, so that the MRCs have stopped placing new files here. */
   private void drain() {
-    boolean now = drains();
-    store.countFiles(now && drained);
-    Emptying moves = emptying;
-    if (moves != null && now && drained) {
-      moves.begin(store.contentBytes().orElse(1L) > 0);
-    } else if (moves != null) {
-      moves.end();
+    boolean now = isDraining();
+    store.countFiles(now && wasDraining);
+    OsdDrainer drainer = osdDrainer;
+    if (drainer != null && now && wasDraining) {
+      drainer.begin(store.contentBytes().orElse(1L) > 0);
+    } else if (drainer != null) {
+      drainer.cancel();
     }
-    drained = now;
+    wasDraining = now;
   }
 
   /** Returns the number of reads that masters have redirected to this OSD. */
-  public long readsForOthers() {
-    return sharing.forOthers();
+  public long redirectedReadsServed() {
+    return sharing.redirectedReads();
   }
 
   /** Returns the scrub results for all data on this OSD. */
-  public Scrubber.Found found() {
-    return scrubber.found();
+  public Scrubber.ScrubStats scrubResults() {
+    return scrubber.stats();
   }
 
   /** Why this OSD cannot keep its replicas, with the remedy; empty while it can. */
   public Optional<String> storageFault() {
-    return Optional.ofNullable(sets).flatMap(OsdSets::storageFault);
+    return Optional.ofNullable(sets).flatMap(ReplicaSetHost::storageFault);
   }
 
   /** Stops accepting requests. The entities keep running, so that they can sync their data. */
   public void stopServing() {
-    Emptying moves = emptying;
-    if (moves != null) {
-      moves.stop();
+    OsdDrainer drainer = osdDrainer;
+    if (drainer != null) {
+      drainer.stop();
     }
-    OsdSets all = sets;
+    ReplicaSetHost all = sets;
     if (all != null) {
       all.handOver();
     }
@@ -422,14 +437,14 @@ public final class OsdRole implements AutoCloseable {
   public void close() {
     stopServing();
     if (closed.compareAndSet(false, true)) {
-      OsdSets all = sets;
+      ReplicaSetHost all = sets;
       if (all != null) {
         all.close();
       }
       scrubber.close();
       try {
-        boolean unbroken = store.close(CLOSE_LIMIT);
-        LOG.info("osd={} event=closed unbroken={}", osd, unbroken);
+        boolean isClean = store.close(CLOSE_TIMEOUT);
+        LOG.info("osd={} event=closed unbroken={}", osd, isClean);
       } catch (IOException e) {
         LOG.warn("osd={} event=close-failed cause=\"{}\"", osd, e.getMessage());
       }

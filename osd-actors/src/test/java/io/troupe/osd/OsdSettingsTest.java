@@ -35,7 +35,7 @@ final class OsdSettingsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"-1s", "9s"})
-  void refusesToCheckEverythingAllTheTime(String interval) {
+  void rejectsTooShortScrubInterval(String interval) {
     Config c = ConfigFactory.parseString("scrub-interval = " + interval).withFallback(shipped());
 
     assertThatThrownBy(() -> OsdSettings.of(c))

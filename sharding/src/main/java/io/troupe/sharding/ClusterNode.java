@@ -4,11 +4,11 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.security.Security;
-import io.troupe.sharding.directory.DirectoryReplicas;
-import io.troupe.sharding.joining.Joining;
-import io.troupe.sharding.link.NodePort;
-import io.troupe.sharding.security.Artery;
+import io.troupe.actors.security.TlsContext;
+import io.troupe.sharding.directory.DirReplicaCount;
+import io.troupe.sharding.joining.ClusterJoiner;
+import io.troupe.sharding.link.NodePortServer;
+import io.troupe.sharding.security.ArteryTlsProvider;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
@@ -42,7 +42,7 @@ public final class ClusterNode {
   private static final int MAX_PORT = 65_535;
 
   /** Three rounds of gossip. */
-  private static final Duration ANNOUNCE = Duration.ofSeconds(1);
+  private static final Duration LEAVE_GOSSIP_DELAY = Duration.ofSeconds(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
 
@@ -62,24 +62,24 @@ public final class ClusterNode {
   /**
    * Starts the ActorSystem, runs a callback, and joins the cluster.
    *
-   * @param first must succeed before other nodes see this one; an exception terminates the
+   * @param beforeJoin must succeed before other nodes see this one; an exception terminates the
    *     ActorSystem
    */
   public static ActorSystem<SpawnProtocol.Command> start(
-      ClusterSettings s, Duration limit, Consumer<ActorSystem<?>> first)
+      ClusterSettings s, Duration limit, Consumer<ActorSystem<?>> beforeJoin)
       throws InterruptedException {
-    return start(s, Security.NONE, limit, first);
+    return start(s, TlsContext.NONE, limit, beforeJoin);
   }
 
   /** Starts a node that has a key, and joins the cluster. */
   public static ActorSystem<SpawnProtocol.Command> start(
-      ClusterSettings s, Security security, Duration limit, Consumer<ActorSystem<?>> first)
+      ClusterSettings s, TlsContext tlsContext, Duration limit, Consumer<ActorSystem<?>> beforeJoin)
       throws InterruptedException {
     List<String> roles = new ArrayList<>(s.roles().stream().map(Role::label).toList());
-    roles.add(ShardOwners.nodeRole(s.node()));
-    int replicas = DirectoryReplicas.of(s.config());
+    roles.add(ShardOwnerResolver.nodeRole(s.node()));
+    int replicas = DirReplicaCount.of(s.config());
     if (s.roles().contains(Role.DIR) && replicas > 1) {
-      roles.add(DirectoryReplicas.role(replicas));
+      roles.add(DirReplicaCount.role(replicas));
     }
     Config config =
         ConfigFactory.parseMap(
@@ -94,12 +94,12 @@ public final class ClusterNode {
                     roles))
             .withFallback(s.config());
     s.seeds().forEach(ClusterNode::address);
-    ActorSystem<SpawnProtocol.Command> system = createSystem(config, security, s.node());
+    ActorSystem<SpawnProtocol.Command> system = createSystem(config, tlsContext, s.node());
     boolean joined = false;
     try {
-      NodePort.of(system).ifPresent(port -> port.start(system));
-      first.accept(system);
-      Joining.join(system, s, limit);
+      NodePortServer.of(system).ifPresent(port -> port.start(system));
+      beforeJoin.accept(system);
+      ClusterJoiner.join(system, s, limit);
       joined = true;
       return system;
     } finally {
@@ -112,19 +112,20 @@ public final class ClusterNode {
   }
 
   private static ActorSystem<SpawnProtocol.Command> createSystem(
-      Config own, Security security, NodeId node) {
+      Config own, TlsContext tlsContext, NodeId node) {
     Config config = own.withFallback(ConfigFactory.defaultReference());
-    if (!Artery.allowsLinks(config, security)) {
-      return ActorSystem.create(SpawnProtocol.create(), SYSTEM, Artery.setup(config, security));
+    if (!ArteryTlsProvider.allowsLinks(config, tlsContext)) {
+      return ActorSystem.create(
+          SpawnProtocol.create(), SYSTEM, ArteryTlsProvider.setup(config, tlsContext));
     }
-    NodePort port = NodePort.bind(config, security, node);
+    NodePortServer port = NodePortServer.bind(config, tlsContext, node);
     boolean created = false;
     try {
       ActorSystem<SpawnProtocol.Command> system =
           ActorSystem.create(
               SpawnProtocol.create(),
               SYSTEM,
-              Artery.setup(port.configure(config), security).and(port));
+              ArteryTlsProvider.setup(port.configure(config), tlsContext).and(port));
       created = true;
       return system;
     } finally {
@@ -144,11 +145,11 @@ public final class ClusterNode {
     // Peers must learn of the leave before the regions hand off their shards. Otherwise they would
     // buffer messages and deliver them when this node returns.
     cluster.leave(cluster.selfAddress());
-    boolean ended = hasEnded(system, min(ANNOUNCE, limit));
+    boolean ended = awaitTermination(system, min(LEAVE_GOSSIP_DELAY, limit));
     if (!ended) {
       var unused =
           CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.clusterLeavingReason());
-      ended = hasEnded(system, limit.minus(min(ANNOUNCE, limit)));
+      ended = awaitTermination(system, limit.minus(min(LEAVE_GOSSIP_DELAY, limit)));
     }
     return ended;
   }
@@ -157,7 +158,7 @@ public final class ClusterNode {
     return a.compareTo(b) < 0 ? a : b;
   }
 
-  private static boolean hasEnded(ActorSystem<?> system, Duration limit)
+  private static boolean awaitTermination(ActorSystem<?> system, Duration limit)
       throws InterruptedException {
     try {
       system.getWhenTerminated().toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS);
@@ -198,7 +199,7 @@ public final class ClusterNode {
    * The local address that routes to one of the given nodes, or 127.0.0.1 if there is no such
    * route.
    */
-  public static String hostTowards(Collection<String> nodes) {
+  public static String localHostFor(Collection<String> nodes) {
     for (String node : nodes) {
       InetSocketAddress other = socket(node);
       if (!other.isUnresolved()) {

@@ -3,7 +3,7 @@ package io.troupe.sharding;
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
-import io.troupe.sharding.joining.ClusterMemory;
+import io.troupe.sharding.joining.ClusterIdentityStore;
 import java.util.List;
 import java.util.Set;
 
@@ -24,7 +24,7 @@ public record ClusterSettings(
     Set<Role> roles,
     List<String> seeds,
     List<String> rejoin,
-    ClusterMemory memory,
+    ClusterIdentityStore memory,
     Config config) {
   public ClusterSettings {
     roles = Set.copyOf(roles);
@@ -41,6 +41,6 @@ public record ClusterSettings(
       List<String> seeds,
       List<String> rejoin,
       Config config) {
-    this(host, port, node, roles, seeds, rejoin, ClusterMemory.NONE, config);
+    this(host, port, node, roles, seeds, rejoin, ClusterIdentityStore.NONE, config);
   }
 }

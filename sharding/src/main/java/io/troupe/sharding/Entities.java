@@ -1,7 +1,7 @@
 package io.troupe.sharding;
 
 import com.typesafe.config.Config;
-import io.troupe.actors.ask.Asks;
+import io.troupe.actors.ask.InlineAskPattern;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.OsdSet;
@@ -71,44 +71,45 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
  */
 public final class Entities {
   /** The minimum interval between view refreshes caused by unknown volumes. */
-  private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
+  private static final Duration VIEW_REFRESH_INTERVAL = Duration.ofMillis(100);
 
   /** How long a request waits for the master of a group to be found. */
   private static final Duration MASTER_WAIT = Duration.ofMillis(500);
 
-  private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(2).toNanos();
+  private static final long MIN_BACKOFF_NANOS = Duration.ofMillis(2).toNanos();
 
   /** {@link Masters} repeats a look-up no more often than this. */
-  private static final long LONGEST_PAUSE_NANOS = Duration.ofMillis(20).toNanos();
+  private static final long MAX_BACKOFF_NANOS = Duration.ofMillis(20).toNanos();
 
   private final Map<EntityTypeKey<?>, ActorRef<?>> regions = new ConcurrentHashMap<>();
 
   private final ActorSystem<?> system;
-  private final Registry registry;
+  private final DirViewCache dirViewCache;
 
   /** Empty if all nodes count as reachable. */
-  private final Optional<Presence> presence;
+  private final Optional<ReachabilityTracker> presence;
 
-  private final AtomicLong askedForNewer = new AtomicLong(System.nanoTime() - LOOK_AGAIN.toNanos());
+  private final AtomicLong lastViewRefresh =
+      new AtomicLong(System.nanoTime() - VIEW_REFRESH_INTERVAL.toNanos());
   private final Masters masters = new Masters(System::nanoTime);
   private volatile Optional<ActorRef<LeaseNodeCommand>> leaseNode = Optional.empty();
-  private final Optional<NodeRoutes<ShardingEnvelope<VolumeCommand>>> volumes;
-  private final Optional<NodeRoutes<ShardingEnvelope<FileCommand>>> files;
-  private final Optional<NodeRoutes<ShardingEnvelope<ReplicaCommand>>> replicas;
-  private final Optional<NodeRoutes<ShardingEnvelope<DirectoryCommand>>> directories;
+  private final Optional<SystemActorRouter<ShardingEnvelope<VolumeCommand>>> volumes;
+  private final Optional<SystemActorRouter<ShardingEnvelope<FileCommand>>> files;
+  private final Optional<SystemActorRouter<ShardingEnvelope<ReplicaCommand>>> replicas;
+  private final Optional<SystemActorRouter<ShardingEnvelope<DirectoryCommand>>> dirRoutes;
 
-  private Entities(ActorSystem<?> system, Optional<Presence> presence) {
+  private Entities(ActorSystem<?> system, Optional<ReachabilityTracker> presence) {
     this.system = system;
-    this.registry = Registry.get(system);
+    this.dirViewCache = DirViewCache.get(system);
     this.presence = presence;
     this.volumes = presence.map(p -> routes(EntityTypes.VOLUME));
     this.files = presence.map(p -> routes(EntityTypes.FILE));
     this.replicas = presence.map(p -> routes(EntityTypes.REPLICA));
-    this.directories = presence.map(p -> routes(EntityTypes.DIRECTORY));
+    this.dirRoutes = presence.map(p -> routes(EntityTypes.DIRECTORY));
   }
 
-  private <M> NodeRoutes<ShardingEnvelope<M>> routes(EntityTypeKey<M> type) {
-    return new NodeRoutes<>(system, "sharding/" + type.name());
+  private <M> SystemActorRouter<ShardingEnvelope<M>> routes(EntityTypeKey<M> type) {
+    return new SystemActorRouter<>(system, "sharding/" + type.name());
   }
 
   /**
@@ -117,17 +118,17 @@ public final class Entities {
    *
    * @param service supplies this node's record for each heartbeat
    * @throws IllegalStateException if this node has role dir but cannot hold the cluster's DIR; see
-   *     {@link SecondDirectory}
+   *     {@link DuplicateDirGuard}
    */
   public static Entities start(
       ActorSystem<?> system,
       NodeId self,
       Supplier<ServiceRecord> service,
       List<Hosting<?>> hostings) {
-    Registry registry = Registry.get(system);
-    SecondDirectory.refuse(system, self);
-    registry.joins(self);
-    Entities entities = new Entities(system, Optional.of(Presence.follow(system)));
+    DirViewCache dirViewCache = DirViewCache.get(system);
+    DuplicateDirGuard.check(system, self);
+    dirViewCache.setSelf(self);
+    Entities entities = new Entities(system, Optional.of(ReachabilityTracker.start(system)));
     List<Hosting<?>> all = new ArrayList<>(hostings);
     all.add(leases(system, self, entities));
     for (EntityTypeKey<?> type : EntityTypes.ALL) {
@@ -138,12 +139,12 @@ public final class Entities {
         entities.proxy(system, type);
       }
     }
-    ActorRef<Heartbeat.Command> heartbeat =
+    ActorRef<DirHeartbeatActor.Command> heartbeat =
         system.systemActorOf(
             Behaviors.supervise(
-                    Heartbeat.create(
+                    DirHeartbeatActor.create(
                         entities,
-                        registry,
+                        dirViewCache,
                         service,
                         system
                             .settings()
@@ -155,7 +156,7 @@ public final class Entities {
             "heartbeat",
             DispatcherSelector.blocking());
     Duration limit = system.settings().config().getDuration("troupe.directory.request-timeout");
-    registry.begin(() -> Heartbeat.ask(system, heartbeat, limit));
+    dirViewCache.setRefresher(() -> DirHeartbeatActor.ask(system, heartbeat, limit));
     return entities;
   }
 
@@ -167,10 +168,10 @@ public final class Entities {
    */
   public static Entities over(
       ActorSystem<?> system, NodeId self, Map<EntityTypeKey<?>, ActorRef<?>> regions) {
-    Registry registry = Registry.get(system);
-    registry.joins(self);
-    registry.begin(
-        () -> CompletableFuture.completedFuture(DirectoryNews.none(registry.view().version())));
+    DirViewCache dirViewCache = DirViewCache.get(system);
+    dirViewCache.setSelf(self);
+    dirViewCache.setRefresher(
+        () -> CompletableFuture.completedFuture(DirectoryNews.none(dirViewCache.view().version())));
     Entities entities = new Entities(system, Optional.empty());
     entities.regions.putAll(regions);
     return entities;
@@ -192,7 +193,7 @@ public final class Entities {
                     LeaseNodeActor.create(
                         self,
                         settings,
-                        new LeaseRoutes(system, self, entities),
+                        new LeaseMessageRouter(system, self, entities),
                         clock,
                         began,
                         () -> ThreadLocalRandom.current().nextLong()))
@@ -207,7 +208,7 @@ public final class Entities {
             () ->
                 AskPattern.ask(
                     node,
-                    LeaseNodeActor.HandAllOver::new,
+                    LeaseNodeActor.HandOverAll::new,
                     settings.handOverLimit().multipliedBy(2),
                     system.scheduler()));
     return new Hosting<>(
@@ -229,7 +230,7 @@ public final class Entities {
             .withActiveEntityLimit(hosting.maxActive())
             .withIdleEntityPassivation(
                 system.settings().config().getDuration("troupe.node.passivate-after"));
-    String placeholder = EntityIds.placeholder(registry.self());
+    String placeholder = EntityIds.placeholder(dirViewCache.self());
     Entity<M, ShardingEnvelope<M>> entity =
         entity(
                 system,
@@ -262,8 +263,8 @@ public final class Entities {
           factory) {
     Entity<M, ShardingEnvelope<M>> entity =
         Entity.of(type, factory)
-            .withMessageExtractor(new ByPrefix<M>())
-            .withAllocationStrategy(new PinnedAllocation(Cluster.get(system.classicSystem())));
+            .withMessageExtractor(new PrefixShardExtractor<M>())
+            .withAllocationStrategy(new PinnedShardAllocation(Cluster.get(system.classicSystem())));
     Optional<Role> role = EntityTypes.roleOf(type);
     return role.isPresent() ? entity.withRole(role.get().label()) : entity;
   }
@@ -304,7 +305,7 @@ public final class Entities {
 
   private void tell(NodeId node, OsdId osd, FileId file, ReplicaCommand command) {
     String id = EntityIds.replica(osd, node, file);
-    if (replicas.isEmpty() || node.equals(registry.self())) {
+    if (replicas.isEmpty() || node.equals(dirViewCache.self())) {
       send(EntityTypes.REPLICA, id, command);
     } else {
       replicaAt(node).ifPresent(r -> r.tell(new ShardingEnvelope<>(id, command)));
@@ -313,16 +314,16 @@ public final class Entities {
 
   /** Sends to the local Replica, which refuses unless this node has the data. */
   public void tellHere(OsdId osd, FileId file, ReplicaCommand command) {
-    send(EntityTypes.REPLICA, EntityIds.replica(osd, registry.self(), file), command);
+    send(EntityTypes.REPLICA, EntityIds.replica(osd, dirViewCache.self(), file), command);
   }
 
   /** Sends to the local Lease entity of a cell. */
   public void tellHere(CellId cell, LeaseCommand command) {
-    tell(registry.self(), cell, command);
+    tell(dirViewCache.self(), cell, command);
   }
 
   public void tell(NodeId node, CellId cell, LeaseCommand command) {
-    if (isPresent(node)) {
+    if (isReachable(node)) {
       send(EntityTypes.LEASE, EntityIds.lease(node, cell), command);
     }
   }
@@ -334,13 +335,13 @@ public final class Entities {
 
   /** Sends to the DIR's master; dropped if none is known. */
   public void tell(DirectoryCommand command) {
-    directory().ifPresent(node -> tell(node, command));
+    dirMaster().ifPresent(node -> tell(node, command));
   }
 
   /** Sends to a node's DIR entity, which refuses unless it is serving. */
   void tell(NodeId node, DirectoryCommand command) {
-    at(node, EntityTypes.DIRECTORY, directories)
-        .ifPresent(d -> d.tell(new ShardingEnvelope<>(EntityIds.directory(node), command)));
+    regionAt(node, EntityTypes.DIRECTORY, dirRoutes)
+        .ifPresent(d -> d.tell(new ShardingEnvelope<>(EntityIds.dir(node), command)));
   }
 
   /**
@@ -350,28 +351,28 @@ public final class Entities {
    */
   public <R> CompletionStage<R> ask(
       PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit) {
-    return ofMaster(partition, limit, (node, left) -> ask(node, partition, command, left));
+    return askMaster(partition, limit, (node, left) -> ask(node, partition, command, left));
   }
 
   /** Waits for the master of a replicated partition, for as long as the limit allows. */
-  private <R> CompletionStage<R> ofMaster(
+  private <R> CompletionStage<R> askMaster(
       PartitionId partition,
       Duration limit,
-      BiFunction<NodeId, Duration, CompletionStage<R>> question) {
+      BiFunction<NodeId, Duration, CompletionStage<R>> send) {
     Optional<NodeId> known = masterOf(partition);
     if (known.isPresent()) {
-      return question.apply(known.get(), limit);
+      return send.apply(known.get(), limit);
     }
     boolean mayBeFound =
-        registry.view().partition(partition).filter(PartitionRecord::isReplicated).isPresent();
+        dirViewCache.view().partition(partition).filter(PartitionRecord::isReplicated).isPresent();
     return askWhenKnown(
         () -> masterOf(partition),
-        mayBeFound ? limit.toNanos() - LONGEST_PAUSE_NANOS : 0,
+        mayBeFound ? limit.toNanos() - MAX_BACKOFF_NANOS : 0,
         limit,
         (master, left) ->
             master.isPresent()
-                ? question.apply(master.get(), left)
-                : away("a master of partition " + partition));
+                ? send.apply(master.get(), left)
+                : unavailable("a master of partition " + partition));
   }
 
   /** Asks that node's Volume of the partition. */
@@ -382,35 +383,35 @@ public final class Entities {
       Duration limit) {
     return volumeAt(node)
         .<CompletionStage<R>>map(v -> request(v, EntityIds.volume(partition, node), command, limit))
-        .orElseGet(() -> away("MRC " + node));
+        .orElseGet(() -> unavailable("MRC " + node));
   }
 
   /** Asks this node's own Volume of the partition. */
   public <R> CompletionStage<R> askHere(
       PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit) {
-    return ask(registry.self(), partition, command, limit);
+    return ask(dirViewCache.self(), partition, command, limit);
   }
 
   /** Asks the File entity on the master of the file's partition, once that is known. */
   public <R> CompletionStage<R> ask(
       FileId file, Function<ActorRef<R>, FileCommand> command, Duration limit) {
-    return ofMaster(
+    return askMaster(
         file.partition(),
         limit,
         (master, left) ->
             fileAt(master)
                 .<CompletionStage<R>>map(
                     f -> request(f, EntityIds.file(file, master), command, left))
-                .orElseGet(() -> away("the MRC of file " + file)));
+                .orElseGet(() -> unavailable("the MRC of file " + file)));
   }
 
   /** Asks this node's own File. */
   public <R> CompletionStage<R> askHere(
       FileId file, Function<ActorRef<R>, FileCommand> command, Duration limit) {
-    return fileAt(registry.self())
+    return fileAt(dirViewCache.self())
         .<CompletionStage<R>>map(
-            f -> request(f, EntityIds.file(file, registry.self()), command, limit))
-        .orElseGet(() -> away("the MRC of file " + file));
+            f -> request(f, EntityIds.file(file, dirViewCache.self()), command, limit))
+        .orElseGet(() -> unavailable("the MRC of file " + file));
   }
 
   /** Asks a Replica. */
@@ -428,7 +429,7 @@ public final class Entities {
                         replicaAt(node)
                             .map(
                                 r -> request(r, EntityIds.replica(osd, node, file), command, left)))
-                .orElseGet(() -> away("OSD " + osd)));
+                .orElseGet(() -> unavailable("OSD " + osd)));
   }
 
   /** Sends the request with the result of {@link #whenKnown} and the remaining time. */
@@ -436,18 +437,17 @@ public final class Entities {
       Supplier<Optional<NodeId>> lookUp,
       long waitNanos,
       Duration limit,
-      BiFunction<Optional<NodeId>, Duration, CompletionStage<R>> question) {
+      BiFunction<Optional<NodeId>, Duration, CompletionStage<R>> send) {
     Optional<NodeId> known = lookUp.get();
     if (known.isPresent() || waitNanos <= 0) {
-      return question.apply(known, limit);
+      return send.apply(known, limit);
     }
     CompletableFuture<Optional<NodeId>> found = new CompletableFuture<>();
     long start = System.nanoTime();
-    whenKnown(lookUp, found::complete, start + waitNanos, FIRST_PAUSE_NANOS);
+    whenKnown(lookUp, found::complete, start + waitNanos, MIN_BACKOFF_NANOS);
     return found.thenCompose(
         master ->
-            question.apply(
-                master, limit.minusNanos(Math.min(waitNanos, System.nanoTime() - start))));
+            send.apply(master, limit.minusNanos(Math.min(waitNanos, System.nanoTime() - start))));
   }
 
   /**
@@ -456,7 +456,7 @@ public final class Entities {
    * wait, a caller that asks once, or retries rarely, would never reach it.
    */
   private void whenKnown(Supplier<Optional<NodeId>> lookUp, Consumer<Optional<NodeId>> then) {
-    whenKnown(lookUp, then, System.nanoTime() + MASTER_WAIT.toNanos(), FIRST_PAUSE_NANOS);
+    whenKnown(lookUp, then, System.nanoTime() + MASTER_WAIT.toNanos(), MIN_BACKOFF_NANOS);
   }
 
   private void whenKnown(
@@ -469,7 +469,7 @@ public final class Entities {
     if (master.isPresent() || left <= 0) {
       then.accept(master);
     } else { // not by the scheduler, whose tick is far longer than a look-up
-      long next = Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS);
+      long next = Math.min(2 * pauseNanos, MAX_BACKOFF_NANOS);
       CompletableFuture.delayedExecutor(
               Math.min(pauseNanos, left), TimeUnit.NANOSECONDS, system.executionContext())
           .execute(() -> whenKnown(lookUp, then, endNanos, next));
@@ -478,9 +478,9 @@ public final class Entities {
 
   /** A member that does not serve its set refuses at once, which is better than a timeout. */
   private Optional<NodeId> anyMember(OsdId set) {
-    return registry.view().set(set.set()).stream()
+    return dirViewCache.view().set(set.set()).stream()
         .flatMap(s -> s.keepers().members().stream())
-        .filter(this::isPresent)
+        .filter(this::isReachable)
         .findFirst();
   }
 
@@ -490,28 +490,28 @@ public final class Entities {
       return Optional.of(osd.node());
     }
     PartitionId log = OsdSet.log(osd.set());
-    Optional<PartitionRecord> keepers = registry.view().partition(log);
-    if (keepers.isEmpty()) {
+    Optional<PartitionRecord> group = dirViewCache.view().partition(log);
+    if (group.isEmpty()) {
       askForNewer();
     }
-    return keepers.flatMap(k -> masters.of(GroupIds.of(log), k.keepers()));
+    return group.flatMap(k -> masters.of(GroupIds.of(log), k.keepers()));
   }
 
   /** Asks the DIR, waiting for a new master during a failover. */
   public <R> CompletionStage<R> ask(
       Function<ActorRef<R>, DirectoryCommand> command, Duration limit) {
     return askWhenKnown(
-        this::directory,
-        isDirectoryReplicated() ? limit.toNanos() - LOOK_AGAIN.toNanos() : 0,
+        this::dirMaster,
+        isDirReplicated() ? limit.toNanos() - VIEW_REFRESH_INTERVAL.toNanos() : 0,
         limit,
         (node, left) ->
-            node.flatMap(n -> at(n, EntityTypes.DIRECTORY, directories))
+            node.flatMap(n -> regionAt(n, EntityTypes.DIRECTORY, dirRoutes))
                 .<CompletionStage<R>>map(
-                    d -> request(d, EntityIds.directory(node.orElseThrow()), command, left))
-                .orElseGet(() -> away("the node with role dir")));
+                    d -> request(d, EntityIds.dir(node.orElseThrow()), command, left))
+                .orElseGet(() -> unavailable("the node with role dir")));
   }
 
-  private static <R> CompletionStage<R> away(String who) {
+  private static <R> CompletionStage<R> unavailable(String who) {
     return CompletableFuture.failedFuture(
         new FsException(Errno.EIO, who + " is not in the cluster now"));
   }
@@ -520,15 +520,17 @@ public final class Entities {
    * Whether a node is reachable. The local node always is, since its components need each other
    * even while it leaves.
    */
-  private boolean isPresent(NodeId node) {
-    return presence.isEmpty() || presence.get().has(node) || node.equals(registry.self());
+  private boolean isReachable(NodeId node) {
+    return presence.isEmpty()
+        || presence.get().isReachable(node)
+        || node.equals(dirViewCache.self());
   }
 
   /** The master of a partition; empty if currently unknown. */
   public Optional<NodeId> masterOf(PartitionId partition) {
-    Optional<VolumeRecord> volume = registry.view().volume(partition.volume());
+    Optional<VolumeRecord> volume = dirViewCache.view().volume(partition.volume());
     if (presence.isEmpty() && volume.isEmpty()) {
-      return Optional.of(registry.self());
+      return Optional.of(dirViewCache.self());
     }
     if (volume.isEmpty()) {
       // The volume was deleted, or is so new that only the DIR knows it.
@@ -548,9 +550,9 @@ public final class Entities {
   /** Requests a newer view from the DIR. Asynchronous and rate-limited. */
   public void askForNewer() {
     long now = System.nanoTime();
-    long last = askedForNewer.get();
-    if (now - last >= LOOK_AGAIN.toNanos() && askedForNewer.compareAndSet(last, now)) {
-      var unused = registry.refresh();
+    long last = lastViewRefresh.get();
+    if (now - last >= VIEW_REFRESH_INTERVAL.toNanos() && lastViewRefresh.compareAndSet(last, now)) {
+      var unused = dirViewCache.refresh();
     }
   }
 
@@ -560,47 +562,47 @@ public final class Entities {
   }
 
   private Optional<ActorRef<ShardingEnvelope<VolumeCommand>>> volumeAt(NodeId node) {
-    return at(node, EntityTypes.VOLUME, volumes);
+    return regionAt(node, EntityTypes.VOLUME, volumes);
   }
 
   private Optional<ActorRef<ShardingEnvelope<FileCommand>>> fileAt(NodeId node) {
-    return at(node, EntityTypes.FILE, files);
+    return regionAt(node, EntityTypes.FILE, files);
   }
 
   private Optional<ActorRef<ShardingEnvelope<ReplicaCommand>>> replicaAt(NodeId node) {
-    return at(node, EntityTypes.REPLICA, replicas);
+    return regionAt(node, EntityTypes.REPLICA, replicas);
   }
 
   /**
    * Addresses a node's shard region directly, since the shard coordinator may have failed with
    * another node.
    */
-  private <M> Optional<ActorRef<ShardingEnvelope<M>>> at(
-      NodeId node, EntityTypeKey<M> type, Optional<NodeRoutes<ShardingEnvelope<M>>> routes) {
-    if (routes.isEmpty() || node.equals(registry.self())) {
+  private <M> Optional<ActorRef<ShardingEnvelope<M>>> regionAt(
+      NodeId node, EntityTypeKey<M> type, Optional<SystemActorRouter<ShardingEnvelope<M>>> routes) {
+    if (routes.isEmpty() || node.equals(dirViewCache.self())) {
       return Optional.of(region(type));
     }
-    return isPresent(node) ? routes.get().to(node) : Optional.empty();
+    return isReachable(node) ? routes.get().to(node) : Optional.empty();
   }
 
   /** The node that serves the DIR; empty if currently unknown. */
-  private Optional<NodeId> directory() {
+  private Optional<NodeId> dirMaster() {
     if (presence.isEmpty()) {
-      return Optional.of(registry.self());
+      return Optional.of(dirViewCache.self());
     }
-    Presence.Directories present = presence.get().directories();
+    ReachabilityTracker.DirNodes present = presence.get().dirNodes();
     return present.replicated()
-        ? masters.of(GroupIds.DIRECTORY, present.nodes())
+        ? masters.of(GroupIds.DIR, present.nodes())
         : present.nodes().stream().findFirst();
   }
 
-  private boolean isDirectoryReplicated() {
-    return presence.isPresent() && presence.get().directories().replicated();
+  private boolean isDirReplicated() {
+    return presence.isPresent() && presence.get().dirNodes().replicated();
   }
 
   /** False while the master of a replicated DIR is unknown. */
-  boolean knowsDirectory() {
-    return !isDirectoryReplicated() || directory().isPresent();
+  boolean knowsDirMaster() {
+    return !isDirReplicated() || dirMaster().isPresent();
   }
 
   private <M, R> CompletionStage<R> request(
@@ -608,7 +610,7 @@ public final class Entities {
       String entityId,
       Function<ActorRef<R>, ? extends M> command,
       Duration limit) {
-    return Asks.ask(
+    return InlineAskPattern.ask(
         region,
         (ActorRef<R> replyTo) -> new ShardingEnvelope<M>(entityId, command.apply(replyTo)),
         limit,
@@ -628,7 +630,8 @@ public final class Entities {
   }
 
   /** Uses the part of the entity id before the first {@code |} as the shard id. */
-  private static final class ByPrefix<M> extends ShardingMessageExtractor<ShardingEnvelope<M>, M> {
+  private static final class PrefixShardExtractor<M>
+      extends ShardingMessageExtractor<ShardingEnvelope<M>, M> {
     @Override
     public String entityId(ShardingEnvelope<M> envelope) {
       return envelope.entityId();

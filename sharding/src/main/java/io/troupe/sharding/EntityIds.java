@@ -34,7 +34,7 @@ public final class EntityIds {
   public record LeaseId(NodeId node, CellId cell) {}
 
   /** One node's DIR entity. */
-  static String directory(NodeId node) {
+  static String dir(NodeId node) {
     return at(node, DIRECTORY);
   }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 final class EntityIdsTest {
   @Property(tries = 500)
-  void everyIdComesBackFromItsText(
+  void idsRoundTrip(
       @ForAll long high, @ForAll long low, @ForAll long inode, @ForAll("partitions") int number) {
     UUID uuid = new UUID(high, low);
     VolumeId volume = new VolumeId(uuid);
@@ -27,7 +27,7 @@ final class EntityIdsTest {
 
     assertThat(EntityIds.volume(EntityIds.volume(partition, osd.node()))).isEqualTo(partition);
     assertThat(EntityIds.file(EntityIds.file(file, osd.node()))).isEqualTo(file);
-    assertThat(EntityIds.shard(EntityIds.directory(osd.node()))).isEqualTo(osd.toString());
+    assertThat(EntityIds.shard(EntityIds.dir(osd.node()))).isEqualTo(osd.toString());
     assertThat(EntityIds.replica(EntityIds.replica(osd, osd.node(), file)))
         .isEqualTo(new EntityIds.ReplicaId(osd, file));
     OsdId set = OsdId.ofSet(7);
@@ -43,7 +43,7 @@ final class EntityIdsTest {
   }
 
   @Property(tries = 500)
-  void aFileLiesWhereItsPartitionDoes(@ForAll long high, @ForAll long inode) {
+  void fileSharesShardWithItsPartition(@ForAll long high, @ForAll long inode) {
     FileId file = new FileId(new VolumeId(new UUID(high, 1)), inode);
     NodeId node = new NodeId(new UUID(high, 2));
 

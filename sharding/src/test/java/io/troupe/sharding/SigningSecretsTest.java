@@ -3,7 +3,7 @@ package io.troupe.sharding;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.sharding.security.Signer;
+import io.troupe.sharding.security.CapabilitySigner;
 import io.troupe.testkit.Eventually;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -15,31 +15,34 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Which members may fetch the secrets that sign capabilities. */
 final class SigningSecretsTest {
-  private final Deque<TestNode> nodes = new ArrayDeque<>();
+  private final Deque<ClusterNodeFixture> nodes = new ArrayDeque<>();
 
   @AfterEach
   void stopAll() {
-    TestNode.closeAll(nodes);
+    ClusterNodeFixture.closeAll(nodes);
   }
 
   @Test
-  void onlyAnOsdIsAnswered(@TempDir Path dir) throws Throwable {
-    TestNode head = new TestNode(1, Set.of(Role.DIR), dir, 0, "");
+  void onlyOsdsMayFetchSecrets(@TempDir Path dir) throws Throwable {
+    ClusterNodeFixture head = new ClusterNodeFixture(1, Set.of(Role.DIR), dir, 0, "");
     nodes.push(head);
-    TestNode osd = new TestNode(2, Set.of(Role.OSD), dir, 0, "", head.address());
+    ClusterNodeFixture osd =
+        new ClusterNodeFixture(2, Set.of(Role.OSD), dir, 0, "", head.address());
     nodes.push(osd);
-    Signer ofHead = Signer.start(head.system, head.id);
-    Signer ofOsd = Signer.start(osd.system, osd.id);
+    CapabilitySigner ofHead = CapabilitySigner.start(head.system, head.id);
+    CapabilitySigner ofOsd = CapabilitySigner.start(osd.system, osd.id);
 
     Eventually.holds(
         "the OSD learns that there is no such secret",
-        TestNode.LIMIT,
+        ClusterNodeFixture.LIMIT,
         () -> fails(ofOsd, head, Errno.ENOENT));
     Eventually.holds(
-        "the other node is refused", TestNode.LIMIT, () -> fails(ofHead, osd, Errno.EAGAIN));
+        "the other node is refused",
+        ClusterNodeFixture.LIMIT,
+        () -> fails(ofHead, osd, Errno.EAGAIN));
   }
 
-  private static boolean fails(Signer asker, TestNode owner, Errno errno) {
+  private static boolean fails(CapabilitySigner asker, ClusterNodeFixture owner, Errno errno) {
     return asker.secret(owner.id, 1).toCompletableFuture().join() instanceof Result.Failed<byte[]> f
         && f.errno() == errno;
   }

@@ -9,7 +9,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class Eventually {
   private static final long FIRST_PAUSE_NANOS = 2_000_000;
-  private static final long LONGEST_PAUSE_NANOS = 100_000_000;
+  private static final long MAX_PAUSE_NANOS = 100_000_000;
 
   /** The awaited condition. An exception counts as not yet satisfied. */
   @FunctionalInterface
@@ -27,7 +27,7 @@ public final class Eventually {
    */
   public static void holds(String what, Duration limit, Condition condition) {
     long begun = System.nanoTime();
-    for (long pause = FIRST_PAUSE_NANOS; ; pause = Math.min(pause * 5 / 4, LONGEST_PAUSE_NANOS)) {
+    for (long pause = FIRST_PAUSE_NANOS; ; pause = Math.min(pause * 5 / 4, MAX_PAUSE_NANOS)) {
       Exception last = null;
       try {
         if (condition.holds()) {

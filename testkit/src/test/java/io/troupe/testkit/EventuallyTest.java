@@ -11,16 +11,16 @@ import org.junit.jupiter.api.Test;
 class EventuallyTest {
 
   @Test
-  void looksUntilItHolds() {
-    AtomicInteger looks = new AtomicInteger();
+  void pollsUntilConditionHolds() {
+    AtomicInteger polls = new AtomicInteger();
 
-    Eventually.holds("three looks", Duration.ofSeconds(10), () -> looks.incrementAndGet() == 3);
+    Eventually.holds("three looks", Duration.ofSeconds(10), () -> polls.incrementAndGet() == 3);
 
-    assertThat(looks).hasValue(3);
+    assertThat(polls).hasValue(3);
   }
 
   @Test
-  void saysWhatDidNotComeAboutAndWhy() {
+  void failureNamesConditionAndCause() {
     assertThatThrownBy(
             () ->
                 Eventually.holds(

@@ -29,7 +29,7 @@ import javax.crypto.spec.SecretKeySpec;
  * </pre>
  *
  * @param bearer the id of the client's key
- * @param rights {@link Rights#READ}, {@link Rights#WRITE} or both
+ * @param rights {@link AccessBits#READ}, {@link AccessBits#WRITE} or both
  * @param osds the OSDs that store the data in that view
  * @param files how many inode numbers it covers, beginning with that of {@code file}
  */
@@ -40,14 +40,14 @@ public record Capability(
     FileId file,
     int rights,
     int view,
-    Instant until,
+    Instant expiresAt,
     List<OsdId> osds,
     int files) {
   /** Stays below a minute, even when added to the time for which a gate caches path checks. */
   public static final Duration VALIDITY = Duration.ofSeconds(50);
 
   private static final byte FORMAT = 1;
-  private static final byte FORMAT_OF_RUN = 2;
+  private static final byte RANGE_FORMAT = 2;
   private static final String HMAC = "HmacSHA256";
   private static final int SIGNATURE_BYTES = 32;
   private static final int UUID_BYTES = 16;
@@ -66,9 +66,9 @@ public record Capability(
       FileId file,
       int rights,
       int view,
-      Instant until,
+      Instant expiresAt,
       List<OsdId> osds) {
-    this(signer, keyNumber, bearer, file, rights, view, until, osds, 1);
+    this(signer, keyNumber, bearer, file, rights, view, expiresAt, osds, 1);
   }
 
   public boolean covers(FileId other) {
@@ -82,8 +82,8 @@ public record Capability(
         .toList();
   }
 
-  private static int length(int osds, boolean isRun) {
-    return FIXED_BYTES + osds * UUID_BYTES + (isRun ? Short.BYTES : 0) + SIGNATURE_BYTES;
+  private static int length(int osds, boolean isRange) {
+    return FIXED_BYTES + osds * UUID_BYTES + (isRange ? Short.BYTES : 0) + SIGNATURE_BYTES;
   }
 
   public boolean allows(int wanted) {
@@ -93,9 +93,12 @@ public record Capability(
   /** Returns the encoded and signed form that the client receives. */
   public byte[] signed(byte[] secret) {
     ByteBuffer out = ByteBuffer.allocate(length(osds.size(), files > 1));
-    put(out.put(files > 1 ? FORMAT_OF_RUN : FORMAT), signer.uuid()).putLong(keyNumber);
+    put(out.put(files > 1 ? RANGE_FORMAT : FORMAT), signer.uuid()).putLong(keyNumber);
     put(put(out, bearer), file.volume().uuid()).putLong(file.inode());
-    out.put((byte) rights).putInt(view).putLong(until.toEpochMilli()).putShort((short) osds.size());
+    out.put((byte) rights)
+        .putInt(view)
+        .putLong(expiresAt.toEpochMilli())
+        .putShort((short) osds.size());
     osds.forEach(osd -> put(out, osd.uuid()));
     if (files > 1) {
       out.putShort((short) files);
@@ -111,11 +114,11 @@ public record Capability(
   public static Optional<Capability> read(byte[] signed) {
     ByteBuffer in = ByteBuffer.wrap(signed);
     int format = signed.length < FIXED_BYTES ? 0 : in.get();
-    if (format != FORMAT && format != FORMAT_OF_RUN) {
+    if (format != FORMAT && format != RANGE_FORMAT) {
       return Optional.empty();
     }
     int osds = Short.toUnsignedInt(in.getShort(FIXED_BYTES - Short.BYTES));
-    if (signed.length != length(osds, format == FORMAT_OF_RUN)) {
+    if (signed.length != length(osds, format == RANGE_FORMAT)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -128,7 +131,7 @@ public record Capability(
             in.getInt(),
             Instant.ofEpochMilli(in.getLong()),
             osds(in),
-            format == FORMAT_OF_RUN ? Short.toUnsignedInt(in.getShort()) : 1));
+            format == RANGE_FORMAT ? Short.toUnsignedInt(in.getShort()) : 1));
   }
 
   private static List<OsdId> osds(ByteBuffer in) {

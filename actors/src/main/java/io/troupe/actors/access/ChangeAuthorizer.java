@@ -8,7 +8,7 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.volume.AttributeRules;
+import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.Sighting;
 import io.troupe.actors.volume.VolumeCommand;
@@ -27,40 +27,40 @@ import java.util.stream.Stream;
  *
  * @param uid the calling user, as the client numbers users; empty for any user of the key
  */
-public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
+public record ChangeAuthorizer(Grant grant, OptionalInt uid, InodeLookup inodeLookup) {
   /** The source of inode permissions. */
-  public interface Inodes {
+  public interface InodeLookup {
     /**
      * Looks up an inode and a name in it; EACCES if the user cannot reach it from the key's root.
      */
-    CompletionStage<Result<Protection>> find(Identity who, long inode, Name name);
+    CompletionStage<Result<Protection>> find(UserIdentity identity, long inode, Name name);
 
     /** Looks up an inode without checking the path to it. */
-    CompletionStage<Result<Protection>> any(long inode);
+    CompletionStage<Result<Protection>> findUnchecked(long inode);
   }
 
-  private static final int WRITE_INTO = Rights.WRITE | Rights.SEARCH;
+  private static final int WRITE_INTO = AccessBits.WRITE | AccessBits.SEARCH;
 
   /**
    * A permitted change with cluster ids, and the directory entries that the decision depends on.
    */
-  public record Passed(VolumeCommand.Change change, List<Sighting> sightings) {
-    public Passed(VolumeCommand.Change change) {
+  public record AuthorizedChange(VolumeCommand.Change change, List<Sighting> preconditions) {
+    public AuthorizedChange(VolumeCommand.Change change) {
       this(change, List.of());
     }
   }
 
-  public CompletionStage<Result<Passed>> authorize(VolumeCommand.Change change) {
+  public CompletionStage<Result<AuthorizedChange>> authorize(VolumeCommand.Change change) {
     if (!grant().writes() && !(change instanceof VolumeCommand.CreateFile c && !c.exclusive())) {
       return readOnly();
     }
-    Identity who = Identity.of(grant(), uid);
+    UserIdentity identity = UserIdentity.of(grant(), uid);
     return switch (change) {
       case VolumeCommand.CreateFile c -> create(c);
-      case VolumeCommand.MakeNode c when isDevice(c.mode()) && !as(c.caller()).isRoot() ->
-          Steps.failed(Errno.EPERM, "only root can create device nodes");
+      case VolumeCommand.MakeNode c when isDevice(c.mode()) && !identityOf(c.caller()).isRoot() ->
+          AsyncResults.failed(Errno.EPERM, "only root can create device nodes");
       case VolumeCommand.MakeNode c ->
-          make(
+          authorizeNewInode(
               c.parent(),
               c.caller(),
               (directory, caller) ->
@@ -72,73 +72,82 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
                       caller,
                       c.replyTo()));
       case VolumeCommand.MakeDirectory c ->
-          make(
+          authorizeNewInode(
               c.parent(),
               c.caller(),
               (directory, caller) ->
                   new VolumeCommand.MakeDirectory(
                       c.parent(), c.name(), c.mode(), caller, c.replyTo()));
       case VolumeCommand.MakeSymlink c ->
-          make(
+          authorizeNewInode(
               c.parent(),
               c.caller(),
               (directory, caller) ->
                   new VolumeCommand.MakeSymlink(
                       c.parent(), c.name(), c.target(), caller, c.replyTo()));
       case VolumeCommand.Link c ->
-          Steps.then(
-              writable(who, c.newParent(), Name.NONE),
+          AsyncResults.then(
+              checkWritable(identity, c.newParent(), Name.NONE),
               directory ->
-                  on(
-                      who,
+                  checkInode(
+                      identity,
                       c.inode(),
                       c,
                       Errno.EPERM,
                       file ->
-                          Permissions.may(who, file, Rights.READ | Rights.WRITE)
-                              && !Permissions.isPrivilegedFor(who, file.attributes())));
+                          PosixPermissions.may(identity, file, AccessBits.READ | AccessBits.WRITE)
+                              && !PosixPermissions.isPrivilegedFor(identity, file.attributes())));
       case VolumeCommand.Unlink c ->
-          Steps.then(
-              leaving(who, c.parent(), c.name(), false), seen -> Steps.ok(new Passed(c, seen)));
+          AsyncResults.then(
+              authorizeRemoval(identity, c.parent(), c.name(), false),
+              observed -> AsyncResults.ok(new AuthorizedChange(c, observed)));
       case VolumeCommand.RemoveDirectory c ->
-          Steps.then(
-              leaving(who, c.parent(), c.name(), false), seen -> Steps.ok(new Passed(c, seen)));
-      case VolumeCommand.Rename c -> rename(who, c);
-      case VolumeCommand.SetAttributes c -> setAttributes(who, c);
+          AsyncResults.then(
+              authorizeRemoval(identity, c.parent(), c.name(), false),
+              observed -> AsyncResults.ok(new AuthorizedChange(c, observed)));
+      case VolumeCommand.Rename c -> rename(identity, c);
+      case VolumeCommand.SetAttributes c -> setAttributes(identity, c);
       case VolumeCommand.ReportSize c ->
-          on(who, c.inode(), c, Errno.EACCES, file -> Permissions.may(who, file, Rights.WRITE));
+          checkInode(
+              identity,
+              c.inode(),
+              c,
+              Errno.EACCES,
+              file -> PosixPermissions.may(identity, file, AccessBits.WRITE));
       case VolumeCommand.SetXattr c ->
-          Steps.then(
-              on(
-                  who,
+          AsyncResults.then(
+              checkInode(
+                  identity,
                   c.inode(),
                   c,
                   deniedXattr(c.name()),
-                  file -> Permissions.mayChangeXattr(who, file, c.name(), false)),
-              passed -> renumbered(c));
+                  file -> PosixPermissions.mayChangeXattr(identity, file, c.name(), false)),
+              authorized -> mapAclIds(c));
       case VolumeCommand.RemoveXattr c ->
-          on(
-              who,
+          checkInode(
+              identity,
               c.inode(),
               c,
               deniedXattr(c.name()),
-              file -> Permissions.mayChangeXattr(who, file, c.name(), true));
-      case VolumeCommand.Retire c -> Steps.denied("");
+              file -> PosixPermissions.mayChangeXattr(identity, file, c.name(), true));
+      case VolumeCommand.Retire c -> AsyncResults.denied("");
     };
   }
 
   /** Whether the user may write to a file, and so take a voucher for it. */
   public CompletionStage<Result<Protection>> authorizeWrite(long inode) {
-    Identity who = Identity.of(grant, uid);
+    UserIdentity identity = UserIdentity.of(grant, uid);
     return grant.writes()
-        ? Steps.then(
-            inodes.find(who, inode, Name.NONE),
-            found -> Steps.okIf(Permissions.may(who, found, Rights.WRITE), found, Errno.EACCES))
+        ? AsyncResults.then(
+            inodeLookup.find(identity, inode, Name.NONE),
+            found ->
+                AsyncResults.okIf(
+                    PosixPermissions.may(identity, found, AccessBits.WRITE), found, Errno.EACCES))
         : readOnly();
   }
 
   public static <T> CompletionStage<Result<T>> readOnly() {
-    return Steps.failed(Errno.EROFS, "this client's key allows no changes");
+    return AsyncResults.failed(Errno.EROFS, "this client's key allows no changes");
   }
 
   private static Errno deniedXattr(Name name) {
@@ -150,65 +159,73 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
         || (mode & FileType.MASK) == FileType.CHARACTER_DEVICE.bits();
   }
 
-  private Identity as(Caller caller) {
-    return Identity.of(grant(), OptionalInt.of(caller.uid()));
+  private UserIdentity identityOf(Caller caller) {
+    return UserIdentity.of(grant(), OptionalInt.of(caller.uid()));
   }
 
-  private Caller in(Caller caller) {
-    return Renumbering.of(grant()).map(r -> r.in(caller)).orElse(caller);
+  private Caller toCluster(Caller caller) {
+    return UserIdTranslator.of(grant()).map(r -> r.toCluster(caller)).orElse(caller);
   }
 
   private int modeOfNew(int mode, Attributes directory, Caller caller) {
-    return Permissions.modeFor(as(caller), mode, AttributeRules.groupOfNew(directory, in(caller)));
+    return PosixPermissions.modeFor(
+        identityOf(caller), mode, AttributeUpdateRules.groupOfNew(directory, toCluster(caller)));
   }
 
-  private CompletionStage<Result<Passed>> on(
-      Identity who,
+  private CompletionStage<Result<AuthorizedChange>> checkInode(
+      UserIdentity identity,
       long inode,
       VolumeCommand.Change change,
-      Errno otherwise,
+      Errno errno,
       Predicate<Protection> rule) {
-    return Steps.then(
-        inodes.find(who, inode, Name.NONE),
-        found -> Steps.okIf(rule.test(found), new Passed(change), otherwise));
+    return AsyncResults.then(
+        inodeLookup.find(identity, inode, Name.NONE),
+        found -> AsyncResults.okIf(rule.test(found), new AuthorizedChange(change), errno));
   }
 
-  private CompletionStage<Result<Protection>> writable(Identity who, long directory, Name name) {
-    return Steps.then(
-        inodes.find(who, directory, name),
-        found -> Steps.okIf(Permissions.may(who, found, WRITE_INTO), found, Errno.EACCES));
+  private CompletionStage<Result<Protection>> checkWritable(
+      UserIdentity identity, long directory, Name name) {
+    return AsyncResults.then(
+        inodeLookup.find(identity, directory, name),
+        found ->
+            AsyncResults.okIf(
+                PosixPermissions.may(identity, found, WRITE_INTO), found, Errno.EACCES));
   }
 
-  private CompletionStage<Result<Passed>> make(
+  private CompletionStage<Result<AuthorizedChange>> authorizeNewInode(
       long parent, Caller caller, BiFunction<Attributes, Caller, VolumeCommand.Change> change) {
-    return Steps.then(
-        writable(as(caller), parent, Name.NONE),
-        directory -> Steps.ok(new Passed(change.apply(directory.attributes(), in(caller)))));
+    return AsyncResults.then(
+        checkWritable(identityOf(caller), parent, Name.NONE),
+        directory ->
+            AsyncResults.ok(
+                new AuthorizedChange(change.apply(directory.attributes(), toCluster(caller)))));
   }
 
   /** Authorizes a create. If the file exists, search permission on the directory is enough. */
-  private CompletionStage<Result<Passed>> create(VolumeCommand.CreateFile c) {
-    Identity who = as(c.caller());
-    return Steps.then(
-        inodes.find(who, c.parent(), c.name()),
+  private CompletionStage<Result<AuthorizedChange>> create(VolumeCommand.CreateFile c) {
+    UserIdentity identity = identityOf(c.caller());
+    return AsyncResults.then(
+        inodeLookup.find(identity, c.parent(), c.name()),
         directory -> {
           VolumeCommand.Change create =
               new VolumeCommand.CreateFile(
                   c.parent(),
                   c.name(),
                   modeOfNew(c.mode(), directory.attributes(), c.caller()),
-                  in(c.caller()),
+                  toCluster(c.caller()),
                   c.exclusive(),
                   c.opener(),
                   c.replyTo());
-          if (grant().writes() && Permissions.may(who, directory, WRITE_INTO)) {
-            return Steps.ok(new Passed(create));
+          if (grant().writes() && PosixPermissions.may(identity, directory, WRITE_INTO)) {
+            return AsyncResults.ok(new AuthorizedChange(create));
           }
-          boolean isThere =
-              directory.target() != 0 && Permissions.may(who, directory, Rights.SEARCH);
-          return Steps.okIf(
-              isThere,
-              new Passed(create, List.of(new Sighting(c.parent(), c.name(), directory.target()))),
+          boolean exists =
+              directory.target() != 0
+                  && PosixPermissions.may(identity, directory, AccessBits.SEARCH);
+          return AsyncResults.okIf(
+              exists,
+              new AuthorizedChange(
+                  create, List.of(new Sighting(c.parent(), c.name(), directory.target()))),
               grant().writes() ? Errno.EACCES : Errno.EROFS);
         });
   }
@@ -218,89 +235,95 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
    *
    * @param moves whether the entry moves to another parent, which changes a directory's ".."
    */
-  private CompletionStage<Result<List<Sighting>>> leaving(
-      Identity who, long parent, Name name, boolean moves) {
-    return Steps.then(
-        writable(who, parent, name),
+  private CompletionStage<Result<List<Sighting>>> authorizeRemoval(
+      UserIdentity identity, long parent, Name name, boolean moves) {
+    return AsyncResults.then(
+        checkWritable(identity, parent, name),
         directory -> {
-          boolean isSticky = Permissions.isStickyFor(who, directory.attributes());
-          List<Sighting> seen =
+          boolean isSticky = PosixPermissions.isStickyFor(identity, directory.attributes());
+          List<Sighting> observed =
               isSticky ? List.of(new Sighting(parent, name, directory.target())) : List.of();
-          if (directory.target() == 0 || !(isSticky || (moves && !who.isRoot()))) {
-            return Steps.ok(seen);
+          if (directory.target() == 0 || !(isSticky || (moves && !identity.isRoot()))) {
+            return AsyncResults.ok(observed);
           }
-          return inodes
-              .any(directory.target())
+          return inodeLookup
+              .findUnchecked(directory.target())
               .thenCompose(
                   found -> {
                     if (!(found instanceof Result.Ok<Protection>(Protection it))) {
-                      return Steps.failed(
+                      return AsyncResults.failed(
                           Errno.EAGAIN, "the inode of " + name + " is temporarily unavailable");
                     }
-                    if (isSticky && !who.owns(it.attributes())) {
-                      return Steps.failed(Errno.EPERM, "");
+                    if (isSticky && !identity.owns(it.attributes())) {
+                      return AsyncResults.failed(Errno.EPERM, "");
                     }
-                    return Steps.okIf(
+                    return AsyncResults.okIf(
                         !moves
                             || !it.attributes().isDirectory()
-                            || Permissions.may(who, it, Rights.WRITE),
-                        seen,
+                            || PosixPermissions.may(identity, it, AccessBits.WRITE),
+                        observed,
                         Errno.EACCES);
                   });
         });
   }
 
-  private CompletionStage<Result<Passed>> rename(Identity who, VolumeCommand.Rename c) {
-    if (c.mode().leavesWhiteout() && !who.isRoot()) {
-      return Steps.failed(Errno.EPERM, "only root can create whiteouts");
+  private CompletionStage<Result<AuthorizedChange>> rename(
+      UserIdentity identity, VolumeCommand.Rename c) {
+    if (c.mode().leavesWhiteout() && !identity.isRoot()) {
+      return AsyncResults.failed(Errno.EPERM, "only root can create whiteouts");
     }
     boolean moves = c.parent() != c.newParent();
-    return Steps.then(
-        leaving(who, c.parent(), c.name(), moves),
+    return AsyncResults.then(
+        authorizeRemoval(identity, c.parent(), c.name(), moves),
         from ->
-            Steps.then(
-                leaving(who, c.newParent(), c.newName(), moves && c.mode() == RenameMode.EXCHANGE),
-                to -> Steps.ok(new Passed(c, Stream.concat(from.stream(), to.stream()).toList()))));
+            AsyncResults.then(
+                authorizeRemoval(
+                    identity, c.newParent(), c.newName(), moves && c.mode() == RenameMode.EXCHANGE),
+                to ->
+                    AsyncResults.ok(
+                        new AuthorizedChange(
+                            c, Stream.concat(from.stream(), to.stream()).toList()))));
   }
 
-  private CompletionStage<Result<Passed>> setAttributes(
-      Identity who, VolumeCommand.SetAttributes c) {
-    return Steps.then(
-        inodes.find(who, c.inode(), Name.NONE),
+  private CompletionStage<Result<AuthorizedChange>> setAttributes(
+      UserIdentity identity, VolumeCommand.SetAttributes c) {
+    return AsyncResults.then(
+        inodeLookup.find(identity, c.inode(), Name.NONE),
         found -> {
           Attributes a = found.attributes();
           Optional<AttributeChange> change =
-              Renumbering.of(grant())
-                  .map(r -> r.in(c.change(), a))
+              UserIdTranslator.of(grant())
+                  .map(r -> r.toCluster(c.change(), a))
                   .orElse(Optional.of(c.change()))
-                  .filter(wanted -> Permissions.mayChange(who, found, wanted));
+                  .filter(wanted -> PosixPermissions.mayChange(identity, found, wanted));
           if (change.isEmpty()) {
-            return Steps.failed(Errno.EPERM, "");
+            return AsyncResults.failed(Errno.EPERM, "");
           }
           AttributeChange wanted = change.get();
           AttributeChange allowed =
               wanted.mode().isEmpty() || a.isDirectory()
                   ? wanted
                   : wanted.withMode(
-                      Permissions.modeFor(
-                          who, wanted.mode().getAsInt(), wanted.gid().orElse(a.gid())));
-          return Steps.ok(
-              new Passed(new VolumeCommand.SetAttributes(c.inode(), allowed, c.replyTo())));
+                      PosixPermissions.modeFor(
+                          identity, wanted.mode().getAsInt(), wanted.gid().orElse(a.gid())));
+          return AsyncResults.ok(
+              new AuthorizedChange(
+                  new VolumeCommand.SetAttributes(c.inode(), allowed, c.replyTo())));
         });
   }
 
-  private CompletionStage<Result<Passed>> renumbered(VolumeCommand.SetXattr c) {
+  private CompletionStage<Result<AuthorizedChange>> mapAclIds(VolumeCommand.SetXattr c) {
     Optional<byte[]> value =
-        Renumbering.of(grant())
-            .filter(r -> Acl.isName(c.name()))
-            .map(r -> r.in(c.value()))
+        UserIdTranslator.of(grant())
+            .filter(r -> Acl.isAclXattr(c.name()))
+            .map(r -> r.toCluster(c.value()))
             .orElse(Optional.of(c.value()));
     return value.isEmpty()
-        ? Steps.failed(
+        ? AsyncResults.failed(
             Errno.EINVAL,
             "the ACL is malformed, or names an id that this client's key does not map uniquely")
-        : Steps.ok(
-            new Passed(
+        : AsyncResults.ok(
+            new AuthorizedChange(
                 new VolumeCommand.SetXattr(
                     c.inode(), c.name(), value.get(), c.mode(), c.replyTo())));
   }

@@ -26,7 +26,7 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
   /** Permits all client operations and subcommands. */
   public static final Grant ALL = new Grant(true, Optional.empty(), Optional.empty(), false);
 
-  private static final Pattern WORDS =
+  private static final Pattern SYNTAX =
       Pattern.compile(
           "(rw|ro)(?: volume:([0-9a-f-]{36}):(-?[0-9]{1,19}):([A-Za-z0-9%*._-]*))?(?: users:([0-9:/-]+) groups:([0-9:/-]+))?( login)?");
 
@@ -38,11 +38,11 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
    */
   public record Place(VolumeId volume, long root, String label) {
     /** A certificate has to fit into a handshake. */
-    private static final int LONGEST_LABEL = 200;
+    private static final int MAX_LABEL_LENGTH = 200;
 
     /** Creates a scope whose label is the name, truncated to fit into a certificate. */
     public static Place called(String name, VolumeId volume, long root) {
-      return new Place(volume, root, name.substring(0, Math.min(name.length(), LONGEST_LABEL)));
+      return new Place(volume, root, name.substring(0, Math.min(name.length(), MAX_LABEL_LENGTH)));
     }
   }
 
@@ -94,8 +94,8 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
   /**
    * Parses the output of {@link #words}; throws {@link IllegalArgumentException} for other text.
    */
-  public static Grant parse(String words) {
-    Matcher m = WORDS.matcher(words);
+  public static Grant parse(String encoded) {
+    Matcher m = SYNTAX.matcher(encoded);
     if (!m.matches()) {
       throw new IllegalArgumentException(
           "the key has restrictions that this release does not support");

@@ -17,16 +17,16 @@ public record IdMap(List<Range> ranges) {
   public static final int NOBODY = 65_534;
 
   /** One below (uid_t) -1. */
-  private static final long HIGHEST = 0xffff_fffeL;
+  private static final long MAX_ID = 0xffff_fffeL;
 
   /** A certificate has to fit into a handshake. */
-  private static final int MOST_RANGES = 256;
+  private static final int MAX_RANGES = 256;
 
   private static final Pattern RANGE =
       Pattern.compile("([0-9]{1,10})(?:-([0-9]{1,10}))?(?:[=:]([0-9]{1,10}))?");
 
   /** The identity mapping for all ids except root (root squash). */
-  public static final IdMap WITHOUT_ROOT = new IdMap(List.of(new Range(1, 1, HIGHEST)));
+  public static final IdMap WITHOUT_ROOT = new IdMap(List.of(new Range(1, 1, MAX_ID)));
 
   /** Maps {@code count} consecutive ids, starting at the given client id and cluster id. */
   public record Range(long client, long cluster, long count) {
@@ -34,9 +34,9 @@ public record IdMap(List<Range> ranges) {
       if (client < 0
           || cluster < 0
           || count < 1
-          || Math.max(client, cluster) + count - 1 > HIGHEST) {
+          || Math.max(client, cluster) + count - 1 > MAX_ID) {
         throw new IllegalArgumentException(
-            "an id range must be ascending and end at " + HIGHEST + " or below");
+            "an id range must be ascending and end at " + MAX_ID + " or below");
       }
     }
 
@@ -47,8 +47,8 @@ public record IdMap(List<Range> ranges) {
 
   public IdMap {
     ranges = List.copyOf(ranges);
-    if (ranges.isEmpty() || ranges.size() > MOST_RANGES) {
-      throw new IllegalArgumentException("an id mapping must have 1 to " + MOST_RANGES + " ranges");
+    if (ranges.isEmpty() || ranges.size() > MAX_RANGES) {
+      throw new IllegalArgumentException("an id mapping must have 1 to " + MAX_RANGES + " ranges");
     }
   }
 
@@ -73,13 +73,13 @@ public record IdMap(List<Range> ranges) {
   }
 
   /** Returns the cluster id for a client id; empty if it is unmapped. */
-  public OptionalInt find(int ofClient) {
-    return move(ofClient, Range::client, Range::cluster);
+  public OptionalInt find(int clientId) {
+    return translate(clientId, Range::client, Range::cluster);
   }
 
   /** Whether the client id maps to exactly one cluster id. */
-  public boolean isOfOne(int ofClient) {
-    long id = Integer.toUnsignedLong(ofClient);
+  public boolean isOfOne(int clientId) {
+    long id = Integer.toUnsignedLong(clientId);
     return ranges.stream()
             .filter(r -> id >= r.client() && id - r.client() < r.count())
             .mapToLong(r -> r.cluster() - r.client())
@@ -88,20 +88,20 @@ public record IdMap(List<Range> ranges) {
         == 1;
   }
 
-  public int toCluster(int ofClient) {
-    return find(ofClient).orElse(NOBODY);
+  public int toCluster(int clientId) {
+    return find(clientId).orElse(NOBODY);
   }
 
-  public int toClient(int ofCluster) {
-    return move(ofCluster, Range::cluster, Range::client).orElse(NOBODY);
+  public int toClient(int clusterId) {
+    return translate(clusterId, Range::cluster, Range::client).orElse(NOBODY);
   }
 
   /** Whether the client can act as the given cluster id. */
-  public boolean reaches(int ofCluster) {
-    return ofCluster == NOBODY || move(ofCluster, Range::cluster, Range::client).isPresent();
+  public boolean reaches(int clusterId) {
+    return clusterId == NOBODY || translate(clusterId, Range::cluster, Range::client).isPresent();
   }
 
-  private OptionalInt move(int id, ToLongFunction<Range> from, ToLongFunction<Range> to) {
+  private OptionalInt translate(int id, ToLongFunction<Range> from, ToLongFunction<Range> to) {
     for (Range r : ranges) {
       long offset = Integer.toUnsignedLong(id) - from.applyAsLong(r);
       if (offset >= 0 && offset < r.count()) {

@@ -1,6 +1,6 @@
 package io.troupe.actors.audit;
 
-import io.troupe.actors.access.Rights;
+import io.troupe.actors.access.AccessBits;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
@@ -66,7 +66,8 @@ public record AuditEntry(
   /** Creates the entry for opening a file or obtaining a capability for it. */
   public static AuditEntry ofUse(Requester by, long inode, int rights) {
     String how =
-        ((rights & Rights.READ) == 0 ? "" : "r") + ((rights & Rights.WRITE) == 0 ? "" : "w");
+        ((rights & AccessBits.READ) == 0 ? "" : "r")
+            + ((rights & AccessBits.WRITE) == 0 ? "" : "w");
     return of(by, Action.OPEN, Target.of(inode), how);
   }
 
@@ -74,12 +75,12 @@ public record AuditEntry(
   public static Optional<AuditEntry> of(Requester by, VolumeCommand.Repeatable command) {
     return switch (command) {
       case VolumeCommand.Durable c -> of(by, c.change());
-      case VolumeCommand.CreateFile c -> named(by, Action.CREATE, c.parent(), c.name());
-      case VolumeCommand.MakeNode c -> named(by, Action.CREATE, c.parent(), c.name());
-      case VolumeCommand.MakeDirectory c -> named(by, Action.MKDIR, c.parent(), c.name());
-      case VolumeCommand.MakeSymlink c -> named(by, Action.SYMLINK, c.parent(), c.name());
-      case VolumeCommand.Unlink c -> named(by, Action.UNLINK, c.parent(), c.name());
-      case VolumeCommand.RemoveDirectory c -> named(by, Action.RMDIR, c.parent(), c.name());
+      case VolumeCommand.CreateFile c -> onEntry(by, Action.CREATE, c.parent(), c.name());
+      case VolumeCommand.MakeNode c -> onEntry(by, Action.CREATE, c.parent(), c.name());
+      case VolumeCommand.MakeDirectory c -> onEntry(by, Action.MKDIR, c.parent(), c.name());
+      case VolumeCommand.MakeSymlink c -> onEntry(by, Action.SYMLINK, c.parent(), c.name());
+      case VolumeCommand.Unlink c -> onEntry(by, Action.UNLINK, c.parent(), c.name());
+      case VolumeCommand.RemoveDirectory c -> onEntry(by, Action.RMDIR, c.parent(), c.name());
       case VolumeCommand.Link c ->
           between(
               by, Action.LINK, Target.of(c.inode()), new Target(c.newParent(), c.newName()), "");
@@ -95,12 +96,12 @@ public record AuditEntry(
               .filter(change -> !change.isOfReader())
               .map(change -> of(by, Action.SETATTR, Target.of(c.inode()), describe(change)));
       case VolumeCommand.ReportSize c ->
-          about(by, Action.WRITE, c.inode(), "size=" + c.sizeBytes());
+          onInode(by, Action.WRITE, c.inode(), "size=" + c.sizeBytes());
       case VolumeCommand.BeginTruncate c ->
-          about(by, Action.TRUNCATE, c.inode(), "size=" + c.sizeBytes());
-      case VolumeCommand.SetXattr c -> about(by, Action.SETXATTR, c.inode(), c.name().toString());
+          onInode(by, Action.TRUNCATE, c.inode(), "size=" + c.sizeBytes());
+      case VolumeCommand.SetXattr c -> onInode(by, Action.SETXATTR, c.inode(), c.name().toString());
       case VolumeCommand.RemoveXattr c ->
-          about(by, Action.REMOVEXATTR, c.inode(), c.name().toString());
+          onInode(by, Action.REMOVEXATTR, c.inode(), c.name().toString());
       case VolumeCommand.OpenFile _,
           VolumeCommand.OpenFiles _,
           VolumeCommand.HandOver _,
@@ -114,12 +115,12 @@ public record AuditEntry(
     return new AuditEntry(FileTime.EPOCH, by, action, target, Optional.empty(), detail, 0);
   }
 
-  private static Optional<AuditEntry> named(
+  private static Optional<AuditEntry> onEntry(
       Requester by, Action action, long directory, Name name) {
     return Optional.of(of(by, action, new Target(directory, name), ""));
   }
 
-  private static Optional<AuditEntry> about(
+  private static Optional<AuditEntry> onInode(
       Requester by, Action action, long inode, String detail) {
     return Optional.of(of(by, action, Target.of(inode), detail));
   }
@@ -159,9 +160,9 @@ public record AuditEntry(
     return switch (result) {
       case Result.Failed<?> f -> endedWith(f.errno().code());
       case Result.Ok<?>(CreatedFile found) when !found.created() -> of(by, Action.OPEN, target, "");
-      case Result.Ok<?>(CreatedFile made) -> made(made.file().attributes().inode());
-      case Result.Ok<?>(Attributes made) -> made(made.inode());
-      case Result.Ok<?>(Long inode) -> made(inode);
+      case Result.Ok<?>(CreatedFile made) -> withCreatedInode(made.file().attributes().inode());
+      case Result.Ok<?>(Attributes made) -> withCreatedInode(made.inode());
+      case Result.Ok<?>(Long inode) -> withCreatedInode(inode);
       case Result.Ok<?> done -> this;
     };
   }
@@ -171,7 +172,7 @@ public record AuditEntry(
     return action == Action.CREATE || action == Action.MKDIR || action == Action.SYMLINK;
   }
 
-  private AuditEntry made(long inode) {
+  private AuditEntry withCreatedInode(long inode) {
     return makes()
         ? new AuditEntry(at, by, action, target, Optional.of(Target.of(inode)), detail, errno)
         : this;

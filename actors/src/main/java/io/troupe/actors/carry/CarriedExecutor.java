@@ -17,7 +17,7 @@ import org.apache.pekko.dispatch.ThreadPoolExecutorConfigurator;
 
 /**
  * The {@code executor} of a caller-runs dispatcher. Tasks go to the configured pool, except that a
- * {@link CarryingThread} in inline mode runs the tasks that it submits itself.
+ * {@link CallerRunsThread} in inline mode runs the tasks that it submits itself.
  *
  * <pre>
  *   carried.pool = "fork-join-executor", or "thread-pool-executor"
@@ -25,7 +25,7 @@ import org.apache.pekko.dispatch.ThreadPoolExecutorConfigurator;
  * </pre>
  *
  * <p>{@code actors-only} marks a disk dispatcher, whose actors a {@linkplain
- * CarryingThread#forPoller poller} does not run. Its own threads run the disk work of its actors
+ * CallerRunsThread#forPoller poller} does not run. Its own threads run the disk work of its actors
  * inline, so a small request needs one thread from its arrival to its reply.
  */
 public final class CarriedExecutor extends ExecutorServiceConfigurator {
@@ -51,17 +51,18 @@ public final class CarriedExecutor extends ExecutorServiceConfigurator {
   @Override
   public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
     ExecutorServiceFactory factory =
-        pool.createExecutorServiceFactory(id, actorsOnly ? carrying(id, threads) : threads);
-    return () -> new Carried(factory.createExecutorService(), actorsOnly);
+        pool.createExecutorServiceFactory(
+            id, actorsOnly ? callerRunsFactory(id, threads) : threads);
+    return () -> new CallerRunsExecutorService(factory.createExecutorService(), actorsOnly);
   }
 
   /** Returns a factory of caller-runs threads that are configured like those of Pekko's factory. */
-  private static ThreadFactory carrying(String id, ThreadFactory threads) {
+  private static ThreadFactory callerRunsFactory(String id, ThreadFactory threads) {
     ThreadFactory named =
         threads instanceof MonitorableThreadFactory m ? m.withName(m.name() + "-" + id) : threads;
     return run -> {
       Thread model = named.newThread(run);
-      Thread thread = CarryingThread.forDiskPool(run, model.getName());
+      Thread thread = CallerRunsThread.forDiskPool(run, model.getName());
       thread.setDaemon(model.isDaemon());
       thread.setContextClassLoader(model.getContextClassLoader());
       thread.setUncaughtExceptionHandler(model.getUncaughtExceptionHandler());
@@ -69,27 +70,27 @@ public final class CarriedExecutor extends ExecutorServiceConfigurator {
     };
   }
 
-  private static final class Carried extends AbstractExecutorService {
+  private static final class CallerRunsExecutorService extends AbstractExecutorService {
     private final ExecutorService pool;
-    private final Executor carryingPool;
+    private final Executor callerRunsPool;
     private final boolean actorsOnly;
 
-    Carried(ExecutorService pool, boolean actorsOnly) {
+    CallerRunsExecutorService(ExecutorService pool, boolean actorsOnly) {
       this.pool = pool;
-      this.carryingPool = task -> pool.execute(() -> CarryingThread.carryIfPossible(task));
+      this.callerRunsPool = task -> pool.execute(() -> CallerRunsThread.runInlineIfPossible(task));
       this.actorsOnly = actorsOnly;
     }
 
     @Override
     public void execute(Runnable task) {
       if (!actorsOnly) {
-        if (!CarryingThread.take(task, pool)) {
+        if (!CallerRunsThread.tryEnqueue(task, pool)) {
           pool.execute(task);
         }
       } else if (!(task instanceof Mailbox)) {
         pool.execute(task);
-      } else if (!CarryingThread.takeDiskActor(task, carryingPool)) {
-        carryingPool.execute(task);
+      } else if (!CallerRunsThread.tryEnqueueDiskActor(task, callerRunsPool)) {
+        callerRunsPool.execute(task);
       }
     }
 

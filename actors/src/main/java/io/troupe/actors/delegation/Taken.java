@@ -17,7 +17,7 @@ public record Taken(long upTo, List<String> conflicts, boolean isWelcome, @Added
     conflicts = List.copyOf(conflicts);
   }
 
-  public Taken(long upTo, List<String> conflicts, boolean isWelcome) {
-    this(upTo, conflicts, isWelcome, 0);
+  public Taken(long upTo, List<String> conflicts, boolean acceptsMore) {
+    this(upTo, conflicts, acceptsMore, 0);
   }
 }

@@ -180,14 +180,14 @@ public record DirectoryView(
    * set is changing its membership or has an offline member.
    */
   public boolean endangers(List<MemberStatus> members) {
-    return members.stream().anyMatch(m -> !m.isWhole() || isAway(m.node()))
+    return members.stream().anyMatch(m -> !m.isWhole() || isOffline(m.node()))
         || (members.size() == 2
             && sets.stream()
                 .map(OsdSet::keepers)
-                .anyMatch(k -> !k.isSettled() || k.members().stream().anyMatch(this::isAway)));
+                .anyMatch(k -> !k.isSettled() || k.members().stream().anyMatch(this::isOffline)));
   }
 
-  private boolean isAway(NodeId node) {
+  private boolean isOffline(NodeId node) {
     return service(node).filter(ServiceStatus::online).isEmpty();
   }
 
@@ -216,14 +216,14 @@ public record DirectoryView(
     }
     return new DirectoryView(
         news.version(),
-        changed(services, s -> s.record().node(), news.services(), news.goneServices()),
-        changed(volumes, VolumeRecord::id, news.volumes(), news.goneVolumes()),
+        applyDelta(services, s -> s.record().node(), news.services(), news.goneServices()),
+        applyDelta(volumes, VolumeRecord::id, news.volumes(), news.goneVolumes()),
         news.keepers(),
         news.protocol(),
-        changed(sets, OsdSet::number, news.sets(), List.of()));
+        applyDelta(sets, OsdSet::number, news.sets(), List.of()));
   }
 
-  private static <K, V> List<V> changed(
+  private static <K, V> List<V> applyDelta(
       List<V> old, Function<V, K> key, Collection<V> changes, Collection<K> gone) {
     if (changes.isEmpty() && gone.isEmpty()) {
       return old;

@@ -26,10 +26,10 @@ public record OsdSet(
   /** The names of all sets' indices in a node's store begin with this. */
   public static final String INDICES = "set-";
 
-  private static final int PART_HEALING = 4;
+  private static final int OSDS_PER_RECOVERY = 4;
 
   /** The volume id in the partition ids of set logs. No real volume has it. */
-  private static final VolumeId SETS = new VolumeId(OsdId.ofSet(0).uuid());
+  private static final VolumeId PSEUDO_VOLUME = new VolumeId(OsdId.ofSet(0).uuid());
 
   public OsdSet {
     witnesses = witnesses.stream().filter(keepers.keepers()::contains).toList();
@@ -52,7 +52,7 @@ public record OsdSet(
    * @param osds the number of online OSDs
    */
   public static int healedAtOnce(int osds) {
-    return Math.max(2, osds / PART_HEALING);
+    return Math.max(2, osds / OSDS_PER_RECOVERY);
   }
 
   public OsdId osd() {
@@ -66,12 +66,12 @@ public record OsdSet(
 
   /** Returns the partition id of a set's log. */
   public static PartitionId log(int number) {
-    return new PartitionId(SETS, number);
+    return new PartitionId(PSEUDO_VOLUME, number);
   }
 
   /** Returns the number of the set whose log has this id; 0 for a partition of a volume. */
   public static int ofLog(PartitionId partition) {
-    return partition.volume().equals(SETS) ? partition.number() : 0;
+    return partition.volume().equals(PSEUDO_VOLUME) ? partition.number() : 0;
   }
 
   public OsdSet keptBy(PartitionRecord others) {

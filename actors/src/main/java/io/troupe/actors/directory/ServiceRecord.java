@@ -43,7 +43,7 @@ public record ServiceRecord(
     @Added int officePort,
     @Added Optional<String> storageFault) {
   /** An OSD with less than a tenth of its space free joins a set only if no other OSD can. */
-  private static final int PART_FREE = 10;
+  private static final int MIN_FREE_DIVISOR = 10;
 
   public ServiceRecord {
     roles = List.copyOf(roles);
@@ -262,7 +262,7 @@ public record ServiceRecord(
 
   /** Whether the node has enough free space to take further replicas. */
   public boolean hasRoom() {
-    return freeBytes > capacityBytes / PART_FREE;
+    return freeBytes > capacityBytes / MIN_FREE_DIVISOR;
   }
 
   /** Returns the newest {@link Protocol} that the node supports. */

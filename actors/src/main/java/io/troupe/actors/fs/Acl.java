@@ -30,12 +30,12 @@ public record Acl(List<Entry> entries) {
   private static final int ENTRY_BYTES = 8;
 
   /** The kernel reads at most one page of entries. */
-  private static final int MOST_ENTRIES = 511;
+  private static final int MAX_ENTRIES = 511;
 
   private static final int OWNER = 0x01;
   private static final int USER = 0x02;
   private static final int GROUP = 0x04;
-  private static final int OTHER_GROUP = 0x08;
+  private static final int NAMED_GROUP = 0x08;
   private static final int MASK = 0x10;
   private static final int OTHERS = 0x20;
 
@@ -57,13 +57,13 @@ public record Acl(List<Entry> entries) {
   }
 
   /** An ACL and the matching mode. The ACL is empty if the mode alone expresses it. */
-  public record Made(Optional<Acl> acl, int mode) {}
+  public record AclAndMode(Optional<Acl> acl, int mode) {}
 
   public Acl {
     entries = List.copyOf(entries);
   }
 
-  public static boolean isName(Name name) {
+  public static boolean isAclXattr(Name name) {
     return name.equals(ACCESS) || name.equals(DEFAULT);
   }
 
@@ -100,13 +100,13 @@ public record Acl(List<Entry> entries) {
    * entries come with a mask.
    */
   private boolean isValid() {
-    if (entries.size() > MOST_ENTRIES) {
+    if (entries.size() > MAX_ENTRIES) {
       return false;
     }
     int last = 0;
     int seen = 0;
     for (Entry e : entries) {
-      boolean mayRepeat = e.tag() == USER || e.tag() == OTHER_GROUP;
+      boolean mayRepeat = e.tag() == USER || e.tag() == NAMED_GROUP;
       if (Integer.bitCount(e.tag()) != 1
           || e.tag() > OTHERS
           || e.tag() < last
@@ -118,7 +118,7 @@ public record Acl(List<Entry> entries) {
       seen |= e.tag();
     }
     int needed = OWNER | GROUP | OTHERS;
-    return (seen & needed) == needed && ((seen & (USER | OTHER_GROUP)) == 0 || hasMask());
+    return (seen & needed) == needed && ((seen & (USER | NAMED_GROUP)) == 0 || hasMask());
   }
 
   private boolean hasMask() {
@@ -132,11 +132,11 @@ public record Acl(List<Entry> entries) {
 
   /** Returns this ACL after a chmod to the given mode. */
   public Acl withMode(int mode) {
-    return changed(mode, 0);
+    return applyMode(mode, 0);
   }
 
   /** Applies a mode. The bits in {@code kept} are granted only if the entry already has them. */
-  private Acl changed(int mode, int kept) {
+  private Acl applyMode(int mode, int kept) {
     int ofGroup = tagOfGroupBits();
     return new Acl(
         entries.stream()
@@ -151,12 +151,12 @@ public record Acl(List<Entry> entries) {
   }
 
   /** Returns the ACL and mode of an inode created with the given mode under this default ACL. */
-  public Made ofNew(int mode) {
-    return changed(mode, RWX).made(mode);
+  public AclAndMode inherit(int mode) {
+    return applyMode(mode, RWX).deriveMode(mode);
   }
 
   /** Returns this access ACL together with the mode updated to match it. */
-  public Made made(int mode) {
+  public AclAndMode deriveMode(int mode) {
     int ofGroup = tagOfGroupBits();
     int bits = 0;
     for (Entry e : entries) {
@@ -167,7 +167,8 @@ public record Acl(List<Entry> entries) {
                   ? e.permissions() << 3 & GROUP_BITS
                   : e.tag() == OTHERS ? e.permissions() & OTHER_BITS : 0;
     }
-    return new Made(hasMask() ? Optional.of(this) : Optional.empty(), (mode & ~ALL_BITS) | bits);
+    return new AclAndMode(
+        hasMask() ? Optional.of(this) : Optional.empty(), (mode & ~ALL_BITS) | bits);
   }
 
   /**
@@ -189,16 +190,16 @@ public record Acl(List<Entry> entries) {
             e ->
                 (e.tag() == USER && users.test(e.id()))
                     || (e.tag() == GROUP && groups.test(group))
-                    || (e.tag() == OTHER_GROUP && groups.test(e.id())));
+                    || (e.tag() == NAMED_GROUP && groups.test(e.id())));
   }
 
   /** Returns a copy with the ids of named users and groups translated. */
-  public Acl renumbered(IntUnaryOperator users, IntUnaryOperator groups) {
+  public Acl mapIds(IntUnaryOperator users, IntUnaryOperator groups) {
     return new Acl(
         entries.stream()
             .map(
                 e ->
-                    e.tag() == USER || e.tag() == OTHER_GROUP
+                    e.tag() == USER || e.tag() == NAMED_GROUP
                         ? new Entry(
                             e.tag(),
                             e.permissions(),

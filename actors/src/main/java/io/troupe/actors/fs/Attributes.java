@@ -100,7 +100,7 @@ public record Attributes(
   }
 
   /** A mutable copy, for deriving modified attributes. */
-  private static final class Copy {
+  private static final class Builder {
     private final Attributes from;
     int mode;
     int nlink;
@@ -114,7 +114,7 @@ public record Attributes(
     Optional<FileTime> btime;
     List<Long> trees;
 
-    Copy(Attributes from) {
+    Builder(Attributes from) {
       this.from = from;
       this.mode = from.mode;
       this.nlink = from.nlink;
@@ -129,7 +129,7 @@ public record Attributes(
       this.trees = from.trees;
     }
 
-    Attributes made() {
+    Attributes build() {
       return new Attributes(
           from.inode,
           mode,
@@ -147,10 +147,10 @@ public record Attributes(
     }
   }
 
-  private Attributes with(Consumer<Copy> changes) {
-    Copy copy = new Copy(this);
-    changes.accept(copy);
-    return copy.made();
+  private Attributes with(Consumer<Builder> changes) {
+    Builder builder = new Builder(this);
+    changes.accept(builder);
+    return builder.build();
   }
 
   /** Returns a copy with the given creation time. */

@@ -16,16 +16,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileLocks<W> {
   /** A waiter and the lock that it has requested. */
-  public record Waiting<W>(Lock lock, W who) {}
+  public record BlockedRequest<W>(Lock lock, W waiter) {}
 
   private final List<Lock> held = new ArrayList<>();
-  private final List<Waiting<W>> waiting = new ArrayList<>();
+  private final List<BlockedRequest<W>> waiting = new ArrayList<>();
 
   /** Returns the conflicting lock with the lowest offset. */
   public Optional<Lock> conflict(Lock wanted) {
     @Nullable Lock first = null;
     for (Lock l : held) {
-      if (l.excludes(wanted) && (first == null || l.start() < first.start())) {
+      if (l.conflictsWith(wanted) && (first == null || l.start() < first.start())) {
         first = l;
       }
     }
@@ -34,7 +34,7 @@ public final class FileLocks<W> {
 
   /** Returns the owners of conflicting locks. */
   List<LockOwner> blockers(Lock wanted) {
-    return held.stream().filter(l -> l.excludes(wanted)).map(Lock::owner).distinct().toList();
+    return held.stream().filter(l -> l.conflictsWith(wanted)).map(Lock::owner).distinct().toList();
   }
 
   /** Whether the owner already holds a lock of the same type that covers the range. */
@@ -56,37 +56,37 @@ public final class FileLocks<W> {
     long start = lock.start();
     long end = lock.end();
     for (Lock l : held) {
-      if (l.continues(lock)) {
+      if (l.canMergeWith(lock)) {
         start = Math.min(start, l.start());
         end = Math.max(end, l.end());
       }
     }
     remove(lock.owner(), start, end);
-    held.add(lock.within(start, end));
+    held.add(lock.withRange(start, end));
   }
 
   /** Like {@link #put}, but does not downgrade the owner's exclusive locks. */
   public void add(Lock lock) {
-    outside(lock).forEach(this::put);
+    nonDowngradingParts(lock).forEach(this::put);
   }
 
   /** Whether the lock would downgrade one of its owner's exclusive locks to shared. */
-  public boolean weakens(Lock lock) {
-    return held.stream().anyMatch(l -> l.isWeakenedBy(lock));
+  public boolean downgrades(Lock lock) {
+    return held.stream().anyMatch(l -> l.isDowngradedBy(lock));
   }
 
   /** Unlocks a range for an owner. Parts of its locks outside the range remain. */
   public void remove(LockOwner owner, long start, long end) {
-    List<Lock> rests = new ArrayList<>();
+    List<Lock> remainders = new ArrayList<>();
     for (Iterator<Lock> i = held.iterator(); i.hasNext(); ) {
       Lock l = i.next();
       if (!l.owner().equals(owner) || !l.overlaps(start, end)) {
         continue;
       }
       i.remove();
-      rests.addAll(l.outside(start, end));
+      remainders.addAll(l.subtract(start, end));
     }
-    held.addAll(rests);
+    held.addAll(remainders);
   }
 
   /** Whether unlocking the range would split one of the owner's locks in two. */
@@ -95,7 +95,7 @@ public final class FileLocks<W> {
         .anyMatch(l -> l.owner().equals(owner) && l.start() < start && end < l.end());
   }
 
-  public void removeOf(long handle) {
+  public void removeByHandle(long handle) {
     held.removeIf(l -> l.handle() == handle);
   }
 
@@ -109,11 +109,11 @@ public final class FileLocks<W> {
   }
 
   /** Returns the parts of a lock that downgrade no held lock. */
-  private List<Lock> outside(Lock lock) {
+  private List<Lock> nonDowngradingParts(Lock lock) {
     List<Lock> parts = List.of(lock);
     for (Lock l : held) {
-      if (l.isWeakenedBy(lock)) {
-        parts = parts.stream().flatMap(p -> p.outside(l.start(), l.end()).stream()).toList();
+      if (l.isDowngradedBy(lock)) {
+        parts = parts.stream().flatMap(p -> p.subtract(l.start(), l.end()).stream()).toList();
       }
     }
     return parts;
@@ -129,26 +129,26 @@ public final class FileLocks<W> {
 
   // ---- waiters
 
-  void await(Lock lock, W who) {
-    waiting.add(new Waiting<>(lock, who));
+  void await(Lock lock, W waiter) {
+    waiting.add(new BlockedRequest<>(lock, waiter));
   }
 
-  public List<Waiting<W>> waiting() {
+  public List<BlockedRequest<W>> waiting() {
     return List.copyOf(waiting);
   }
 
-  boolean isAwaited() {
+  boolean hasWaiters() {
     return !waiting.isEmpty();
   }
 
   /** Removes and returns the matching waiters. */
-  public List<W> giveUp(Predicate<Waiting<W>> which) {
+  public List<W> removeWaiters(Predicate<BlockedRequest<W>> which) {
     List<W> gone = new ArrayList<>();
     waiting.removeIf(
         w -> {
           boolean goes = which.test(w);
           if (goes) {
-            gone.add(w.who());
+            gone.add(w.waiter());
           }
           return goes;
         });
@@ -166,7 +166,7 @@ public final class FileLocks<W> {
     List<W> some;
     do {
       some =
-          giveUp(
+          removeWaiters(
               w -> {
                 boolean free = conflict(w.lock()).isEmpty();
                 if (free) {

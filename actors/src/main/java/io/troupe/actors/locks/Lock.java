@@ -21,7 +21,7 @@ public record Lock(LockOwner owner, long handle, boolean exclusive, long start, 
     return start <= otherEnd && otherStart <= end;
   }
 
-  boolean excludes(Lock other) {
+  boolean conflictsWith(Lock other) {
     return owner.flock() == other.owner.flock()
         && (exclusive || other.exclusive)
         && overlaps(other.start, other.end)
@@ -29,7 +29,7 @@ public record Lock(LockOwner owner, long handle, boolean exclusive, long start, 
   }
 
   /** Whether setting the other lock would turn part of this exclusive lock into a shared one. */
-  boolean isWeakenedBy(Lock other) {
+  boolean isDowngradedBy(Lock other) {
     return exclusive
         && !other.exclusive
         && owner.equals(other.owner)
@@ -37,7 +37,7 @@ public record Lock(LockOwner owner, long handle, boolean exclusive, long start, 
   }
 
   /** Whether the locks are adjacent or overlap, and are otherwise equal. */
-  boolean continues(Lock other) {
+  boolean canMergeWith(Lock other) {
     return owner.equals(other.owner)
         && handle == other.handle
         && exclusive == other.exclusive
@@ -47,21 +47,21 @@ public record Lock(LockOwner owner, long handle, boolean exclusive, long start, 
   }
 
   /** Returns the parts of this lock outside a range. */
-  List<Lock> outside(long otherStart, long otherEnd) {
+  List<Lock> subtract(long otherStart, long otherEnd) {
     if (!overlaps(otherStart, otherEnd)) {
       return List.of(this);
     }
-    List<Lock> rests = new ArrayList<>(2);
+    List<Lock> remainders = new ArrayList<>(2);
     if (start < otherStart) {
-      rests.add(within(start, otherStart - 1));
+      remainders.add(withRange(start, otherStart - 1));
     }
     if (end > otherEnd) {
-      rests.add(within(otherEnd + 1, end));
+      remainders.add(withRange(otherEnd + 1, end));
     }
-    return rests;
+    return remainders;
   }
 
-  Lock within(long newStart, long newEnd) {
+  Lock withRange(long newStart, long newEnd) {
     return new Lock(owner, handle, exclusive, newStart, newEnd, pid);
   }
 

@@ -22,7 +22,7 @@ public final class LockTable<W> {
   static final int MAX_WAITING = 4096;
 
   /** The outcome of a lock request. */
-  public enum Answer {
+  public enum LockResult {
     GRANTED,
     /** Another owner holds a conflicting lock, and the caller does not wait. */
     HELD,
@@ -37,10 +37,10 @@ public final class LockTable<W> {
   private final Map<Long, FileLocks<W>> files = new HashMap<>();
 
   /** The inodes that have waiters; usually few. */
-  private final Set<Long> awaited = new HashSet<>();
+  private final Set<Long> contended = new HashSet<>();
 
   private final Consumer<W> granted;
-  private final boolean weakens;
+  private final boolean downgrades;
   private int waiting;
 
   /**
@@ -56,17 +56,17 @@ public final class LockTable<W> {
   /**
    * Creates an empty table.
    *
-   * @param weakens whether a granted shared lock replaces the owner's exclusive lock at once.
+   * @param downgrades whether a granted shared lock replaces the owner's exclusive lock at once.
    *     Otherwise the exclusive lock stays until the owner confirms the downgrade through {@link
    *     #replace}
    */
-  public LockTable(Consumer<W> granted, boolean weakens) {
+  public LockTable(Consumer<W> granted, boolean downgrades) {
     this.granted = granted;
-    this.weakens = weakens;
+    this.downgrades = downgrades;
   }
 
   private void put(FileLocks<W> file, Lock lock) {
-    if (weakens) {
+    if (downgrades) {
       file.put(lock);
     } else {
       file.add(lock);
@@ -86,32 +86,32 @@ public final class LockTable<W> {
   }
 
   /** Sets a lock unless it conflicts. */
-  public Answer set(long inode, Lock lock) {
+  public LockResult set(long inode, Lock lock) {
     if (conflict(inode, lock).isPresent()) {
-      return Answer.HELD;
+      return LockResult.HELD;
     }
     FileLocks<W> file = file(inode);
     put(file, lock);
     grant(inode, file); // A downgrade may unblock waiters.
-    return Answer.GRANTED;
+    return LockResult.GRANTED;
   }
 
   /** Sets a lock, or queues the request. */
-  public Answer await(long inode, Lock lock, W who) {
-    Answer now = set(inode, lock);
-    if (now == Answer.GRANTED) {
+  public LockResult await(long inode, Lock lock, W waiter) {
+    LockResult now = set(inode, lock);
+    if (now == LockResult.GRANTED) {
       return now;
     }
     if (waiting >= MAX_WAITING) {
-      return Answer.FULL;
+      return LockResult.FULL;
     }
     if (isDeadlock(inode, lock)) {
-      return Answer.DEADLOCK;
+      return LockResult.DEADLOCK;
     }
-    file(inode).await(lock, who);
-    awaited.add(inode);
+    file(inode).await(lock, waiter);
+    contended.add(inode);
     waiting++;
-    return Answer.WAITS;
+    return LockResult.WAITS;
   }
 
   private FileLocks<W> file(long inode) {
@@ -128,9 +128,9 @@ public final class LockTable<W> {
         return true;
       }
       if (seen.add(owner)) {
-        for (long other : awaited) {
+        for (long other : contended) {
           FileLocks<W> file = file(other);
-          for (FileLocks.Waiting<W> w : file.waiting()) {
+          for (FileLocks.BlockedRequest<W> w : file.waiting()) {
             if (w.lock().owner().equals(owner)) {
               next.addAll(file.blockers(w.lock()));
             }
@@ -142,9 +142,9 @@ public final class LockTable<W> {
   }
 
   /** Returns the files that have waiters and a lock held by a matching owner. */
-  public List<Long> awaited(Predicate<LockOwner> whose) {
-    return awaited.stream()
-        .filter(inode -> file(inode).held().stream().anyMatch(l -> whose.test(l.owner())))
+  public List<Long> contended(Predicate<LockOwner> ownerFilter) {
+    return contended.stream()
+        .filter(inode -> file(inode).held().stream().anyMatch(l -> ownerFilter.test(l.owner())))
         .toList();
   }
 
@@ -157,31 +157,31 @@ public final class LockTable<W> {
   }
 
   /** Releases the locks that were set through a closed handle. */
-  public void closed(long inode, long handle) {
+  public void releaseHandle(long inode, long handle) {
     FileLocks<W> file = files.get(inode);
     if (file != null) {
-      file.removeOf(handle);
+      file.removeByHandle(handle);
       grant(inode, file);
     }
   }
 
   /** Removes and returns the matching waiters of one file. */
-  public List<W> giveUp(long inode, Predicate<W> which) {
+  public List<W> removeWaiters(long inode, Predicate<W> which) {
     FileLocks<W> file = files.get(inode);
     if (file == null) {
       return List.of();
     }
-    List<W> gone = file.giveUp(w -> which.test(w.who()));
+    List<W> gone = file.removeWaiters(w -> which.test(w.waiter()));
     waiting -= gone.size();
-    tidy(inode, file);
+    prune(inode, file);
     return gone;
   }
 
   /** Removes and returns the matching waiters of all files. */
-  public List<W> giveUp(Predicate<W> which) {
+  public List<W> removeWaiters(Predicate<W> which) {
     List<W> gone = new ArrayList<>();
-    for (long inode : List.copyOf(awaited)) {
-      gone.addAll(giveUp(inode, which));
+    for (long inode : List.copyOf(contended)) {
+      gone.addAll(removeWaiters(inode, which));
     }
     return gone;
   }
@@ -202,12 +202,12 @@ public final class LockTable<W> {
   }
 
   /** Removes and returns a file's locks and waiters, so that another manager can take them over. */
-  public FileLocks<W> take(long inode) {
+  public FileLocks<W> removeFile(long inode) {
     FileLocks<W> file = files.remove(inode);
     if (file == null) {
       return new FileLocks<>();
     }
-    awaited.remove(inode);
+    contended.remove(inode);
     waiting -= file.waiting().size();
     return file;
   }
@@ -215,21 +215,21 @@ public final class LockTable<W> {
   /** Drops all locks and waiters. */
   public void clear() {
     files.clear();
-    awaited.clear();
+    contended.clear();
     waiting = 0;
   }
 
   private void grant(long inode, FileLocks<W> file) {
     List<W> now = file.grant(lock -> put(file, lock));
     waiting -= now.size();
-    tidy(inode, file);
+    prune(inode, file);
     now.forEach(granted);
   }
 
   /** Removes empty entries after a grant, cancellation or unlock. */
-  private void tidy(long inode, FileLocks<W> file) {
-    if (!file.isAwaited()) {
-      awaited.remove(inode);
+  private void prune(long inode, FileLocks<W> file) {
+    if (!file.hasWaiters()) {
+      contended.remove(inode);
     }
     if (file.isEmpty()) {
       files.remove(inode);

@@ -112,9 +112,9 @@ public sealed interface ReplicaCommand {
     }
 
     /** Splits the ranges into messages. */
-    public static List<Free> of(List<ByteRange> ranges, int atOnce) {
+    public static List<Free> of(List<ByteRange> ranges, int rangesPerMessage) {
       return ranges.stream()
-          .gather(Gatherers.windowFixed(atOnce))
+          .gather(Gatherers.windowFixed(rangesPerMessage))
           .map(
               some ->
                   new Free(

@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A key file, in {@link Pem} or PKCS#12 format.
+ * A key file, in {@link PemCodec} or PKCS#12 format.
  *
  * @param authorities a PEM file of trusted CAs; by default, the last certificate of the key's chain
  * @param password a file whose first line is the PKCS#12 password
@@ -44,7 +44,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
   public static final String PASSWORD = "troupe.tls.password-file";
 
   private static final Logger LOG = LoggerFactory.getLogger(KeyFile.class);
-  private static final int MOST_BYTES = 1 << 20;
+  private static final int MAX_BYTES = 1 << 20;
 
   public KeyFile(Path path) {
     this(path, Optional.empty(), Optional.empty());
@@ -63,17 +63,17 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
   }
 
   /** Reads the key. An exception's message names the file and the problem. */
-  public Key read() throws IOException {
+  public TlsCredentials read() throws IOException {
     byte[] bytes = bytes(path);
     String text = new String(bytes, StandardCharsets.ISO_8859_1);
-    Key key;
+    TlsCredentials key;
     try {
       key = text.contains("-----BEGIN ") ? parsePem(text) : parsePkcs12(bytes, readPassword());
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot use the key " + path + ": " + e.getMessage(), e);
     }
     if (authorities.isPresent()) {
-      return new Key(key.secret(), key.chain(), certificates(authorities.get()));
+      return new TlsCredentials(key.privateKey(), key.chain(), certificates(authorities.get()));
     }
     X509Certificate last = key.chain().getLast();
     if (!last.getIssuerX500Principal().equals(last.getSubjectX500Principal())
@@ -87,7 +87,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
 
   private static byte[] bytes(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
-      return in.readNBytes(MOST_BYTES);
+      return in.readNBytes(MAX_BYTES);
     } catch (NoSuchFileException e) {
       throw new IOException("the file " + file + " does not exist", e);
     } catch (AccessDeniedException e) {
@@ -99,7 +99,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
 
   private static List<X509Certificate> certificates(Path file) throws IOException {
     try {
-      return Pem.certificates(new String(bytes(file), StandardCharsets.ISO_8859_1));
+      return PemCodec.certificates(new String(bytes(file), StandardCharsets.ISO_8859_1));
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot use the CA file " + file + ": " + e.getMessage(), e);
     }
@@ -113,9 +113,9 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
   }
 
   /** Parses an unencrypted private key and its certificates, which need not include the CA. */
-  public static Key parsePem(String text) throws GeneralSecurityException {
-    Key key = Pem.key(text);
-    requirePair(key);
+  public static TlsCredentials parsePem(String text) throws GeneralSecurityException {
+    TlsCredentials key = PemCodec.key(text);
+    requireMatchingKeyPair(key);
     return key;
   }
 
@@ -124,11 +124,12 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
    *
    * @throws UnrecoverableKeyException if the password is wrong
    */
-  public static Key parsePkcs12(byte[] bytes, String passphrase) throws GeneralSecurityException {
-    char[] word = passphrase.toCharArray();
+  public static TlsCredentials parsePkcs12(byte[] bytes, String passphrase)
+      throws GeneralSecurityException {
+    char[] passwordChars = passphrase.toCharArray();
     KeyStore store = KeyStore.getInstance("PKCS12");
     try {
-      store.load(new ByteArrayInputStream(bytes), word);
+      store.load(new ByteArrayInputStream(bytes), passwordChars);
     } catch (IOException e) {
       if (e.getCause() instanceof GeneralSecurityException) {
         throw new UnrecoverableKeyException(
@@ -138,9 +139,11 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     }
     for (String alias : Collections.list(store.aliases())) {
       Certificate[] chain = store.getCertificateChain(alias);
-      if (chain != null && store.getKey(alias, word) instanceof PrivateKey secret) {
-        Key key = new Key(secret, Arrays.stream(chain).map(X509Certificate.class::cast).toList());
-        requirePair(key);
+      if (chain != null && store.getKey(alias, passwordChars) instanceof PrivateKey secret) {
+        TlsCredentials key =
+            new TlsCredentials(
+                secret, Arrays.stream(chain).map(X509Certificate.class::cast).toList());
+        requireMatchingKeyPair(key);
         return key;
       }
     }
@@ -151,15 +154,15 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
    * Checks that key and certificate match. Otherwise every handshake would fail at the peer, with
    * no hint of the cause.
    */
-  private static void requirePair(Key key) throws GeneralSecurityException {
+  private static void requireMatchingKeyPair(TlsCredentials key) throws GeneralSecurityException {
     String algorithm =
-        switch (key.secret().getAlgorithm()) {
+        switch (key.privateKey().getAlgorithm()) {
           case "EC" -> "SHA256withECDSA";
           case "RSA", "RSASSA-PSS" -> "SHA256withRSA";
-          default -> key.secret().getAlgorithm();
+          default -> key.privateKey().getAlgorithm();
         };
     Signature signature = Signature.getInstance(algorithm);
-    signature.initSign(key.secret());
+    signature.initSign(key.privateKey());
     byte[] signed = signature.sign();
     signature.initVerify(key.certificate().getPublicKey());
     if (!signature.verify(signed)) {
@@ -168,7 +171,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
   }
 
   /** Whether the key and CA files belong to the given user or to root. */
-  public boolean isOf(UserPrincipal user) throws IOException {
+  public boolean isOwnedByUserOrRoot(UserPrincipal user) throws IOException {
     for (Path file : Stream.concat(Stream.of(path), authorities.stream()).toList()) {
       if (!Files.getOwner(file, LinkOption.NOFOLLOW_LINKS).equals(user)
           && !Files.getAttribute(file, "unix:uid", LinkOption.NOFOLLOW_LINKS).equals(0)) {
@@ -179,7 +182,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
   }
 
   /** Returns the modification times of the key and CA files, to detect changes. */
-  public List<Long> stamp() {
+  public List<Long> modificationTimes() {
     return Stream.concat(Stream.of(path), authorities.stream())
         .map(file -> file.toFile().lastModified())
         .toList();
@@ -189,19 +192,20 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
    * Writes the key atomically and durably. A new file is accessible only to its owner. An existing
    * file keeps its owner, group and mode, as far as this user can set them.
    */
-  public void write(Key key) throws IOException {
-    boolean isThere = Files.exists(path);
-    Path file = isThere ? path.toRealPath() : path.toAbsolutePath();
+  public void write(TlsCredentials key) throws IOException {
+    boolean exists = Files.exists(path);
+    Path file = exists ? path.toRealPath() : path.toAbsolutePath();
     Path directory = file.resolveSibling(".");
-    Path draft = Files.createTempFile(directory, ".key-", ".new");
+    Path temporary = Files.createTempFile(directory, ".key-", ".new");
     try {
-      Files.writeString(draft, Pem.of(key), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-      if (isThere) {
-        giveTo(Files.readAttributes(file, PosixFileAttributes.class), draft);
+      Files.writeString(
+          temporary, PemCodec.of(key), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+      if (exists) {
+        copyOwnerAndMode(Files.readAttributes(file, PosixFileAttributes.class), temporary);
       }
-      Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      Files.deleteIfExists(draft);
+      Files.deleteIfExists(temporary);
     }
     try (FileChannel names = FileChannel.open(directory)) {
       names.force(true);
@@ -212,7 +216,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
    * Copies group, mode and owner as far as permitted. If the group cannot be set, the file stays
    * private.
    */
-  private static void giveTo(PosixFileAttributes was, Path file) throws IOException {
+  private static void copyOwnerAndMode(PosixFileAttributes was, Path file) throws IOException {
     PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
     try {
       view.setGroup(was.group());

@@ -23,9 +23,9 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pekko's serializer of all Troupe messages, events and states: a byte for the {@link Format}, then
- * Kryo's class number and the record's components. A class that no {@link KryoRegistrations} names
- * is an error, in both directions.
+ * Pekko's serializer of all Troupe messages, events and states: a byte for the {@link
+ * SerializationFormat}, then Kryo's class number and the record's components. A class that no
+ * {@link KryoRegistrations} names is an error, in both directions.
  *
  * <p>Thread-safe; Kryo instances and buffers are pooled.
  */
@@ -43,40 +43,41 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   private static final int MAX_KEPT_BUFFER_BYTES = 256 << 10;
 
   private final Map<Class<?>, Integer> registrations;
-  private final Pool<Worker> workers;
+  private final Pool<PooledKryo> workers;
 
   /** Kryo instances for the format without record lengths. */
-  private final Pool<Kryo> earlier;
+  private final Pool<Kryo> legacyReaders;
 
   /** One thread's Kryo with its output buffer. */
-  private record Worker(Kryo kryo, Output out) {}
+  private record PooledKryo(Kryo kryo, Output out) {}
 
   public KryoSerializer(ExtendedActorSystem system) {
-    this(new Values(ActorRefResolver.get(Adapter.toTyped(system))));
+    this(new ValueCodec(ActorRefResolver.get(Adapter.toTyped(system))));
   }
 
-  private KryoSerializer(Values values) {
+  private KryoSerializer(ValueCodec valueCodec) {
     this.registrations = load();
     this.workers =
         new Pool<>(true, false, MAX_POOLED) {
           @Override
-          protected Worker create() {
-            return new Worker(
-                newKryo(values, Format.NEWEST), new Output(INITIAL_BUFFER_BYTES, MAX_BUFFER_BYTES));
+          protected PooledKryo create() {
+            return new PooledKryo(
+                newKryo(valueCodec, SerializationFormat.NEWEST),
+                new Output(INITIAL_BUFFER_BYTES, MAX_BUFFER_BYTES));
           }
         };
-    this.earlier =
+    this.legacyReaders =
         new Pool<>(true, false, MAX_POOLED) {
           @Override
           protected Kryo create() {
-            return newKryo(values, Format.WITHOUT_LENGTHS);
+            return newKryo(valueCodec, SerializationFormat.WITHOUT_LENGTHS);
           }
         };
   }
 
   /** Returns a serializer for messages whose only actor reference is the reply address. */
   public static KryoSerializer withoutActorSystem() {
-    return new KryoSerializer(new Values());
+    return new KryoSerializer(new ValueCodec());
   }
 
   /** Returns the system's serializer for Troupe messages. */
@@ -112,11 +113,11 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     return Map.copyOf(byClass);
   }
 
-  private Kryo newKryo(Values values, Format format) {
+  private Kryo newKryo(ValueCodec valueCodec, SerializationFormat format) {
     Kryo kryo = new Kryo();
     kryo.setRegistrationRequired(true);
     kryo.setReferences(false);
-    kryo.register(Name.class, new NameCodec(values), NAME_ID);
+    kryo.register(Name.class, new NameCodec(valueCodec), NAME_ID);
     registrations.forEach(
         (type, id) ->
             kryo.register(
@@ -126,13 +127,13 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
                     () ->
                         type.isEnum()
                             ? new EnumCodec(type)
-                            : new RecordCodec(type, values, format)),
+                            : new RecordCodec(type, valueCodec, format)),
                 id));
     return kryo;
   }
 
   /** Whether objects of exactly this class can be serialized. */
-  boolean knows(Class<?> type) {
+  boolean isRegistered(Class<?> type) {
     return registrations.containsKey(type);
   }
 
@@ -148,45 +149,45 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
 
   @Override
   public byte[] toBinary(Object o) {
-    Worker w = workers.obtain();
+    PooledKryo w = workers.obtain();
     try {
       write(w, o);
       return w.out.toBytes();
     } finally {
-      giveBack(w);
+      release(w);
     }
   }
 
   /**
    * Serializes a request for {@link #fromBinary(byte[], ActorRef)}.
    *
-   * @param asker the reply address; it is written as a placeholder that the receiver fills in
+   * @param replyTo the reply address; it is written as a placeholder that the receiver fills in
    */
-  public byte[] toBinary(Object request, ActorRef<?> asker) {
-    Worker w = workers.obtain();
+  public byte[] toBinary(Object request, ActorRef<?> replyTo) {
+    PooledKryo w = workers.obtain();
     try {
-      Values.setAsker(w.kryo, asker);
+      ValueCodec.setReplyTo(w.kryo, replyTo);
       write(w, request);
       return w.out.toBytes();
     } finally {
-      giveBack(w);
+      release(w);
     }
   }
 
   @Override
   public void toBinary(Object o, ByteBuffer buf) {
-    Worker w = workers.obtain();
+    PooledKryo w = workers.obtain();
     try {
       write(w, o);
       buf.put(w.out.getBuffer(), 0, w.out.position());
     } finally {
-      giveBack(w);
+      release(w);
     }
   }
 
-  private void write(Worker w, Object o) {
+  private void write(PooledKryo w, Object o) {
     w.out.reset();
-    w.out.writeByte(Format.NEWEST.number());
+    w.out.writeByte(SerializationFormat.NEWEST.number());
     try {
       w.kryo.writeClassAndObject(w.out, o);
     } catch (IllegalArgumentException e) {
@@ -197,7 +198,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     }
   }
 
-  private void giveBack(Worker w) {
+  private void release(PooledKryo w) {
     w.kryo.reset();
     if (w.out.getBuffer().length > MAX_KEPT_BUFFER_BYTES) {
       w.out.setBuffer(new byte[INITIAL_BUFFER_BYTES], MAX_BUFFER_BYTES);
@@ -210,22 +211,22 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     if (bytes.length == 0) {
       throw new SerializationException("empty message");
     }
-    return switch (Format.of(bytes[0])) {
+    return switch (SerializationFormat.of(bytes[0])) {
       case WITH_LENGTHS -> {
-        Worker w = workers.obtain();
+        PooledKryo w = workers.obtain();
         try {
           yield read(w.kryo, bytes);
         } finally {
-          giveBack(w);
+          release(w);
         }
       }
       case WITHOUT_LENGTHS -> {
-        Kryo kryo = earlier.obtain();
+        Kryo kryo = legacyReaders.obtain();
         try {
           yield read(kryo, bytes);
         } finally {
           kryo.reset();
-          earlier.free(kryo);
+          legacyReaders.free(kryo);
         }
       }
     };
@@ -234,32 +235,35 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   /**
    * Deserializes a request from {@link #toBinary(Object, ActorRef)}.
    *
-   * @param asker replaces the placeholder for the reply address
+   * @param replyTo replaces the placeholder for the reply address
    */
-  public Object fromBinary(byte[] request, ActorRef<?> asker) {
-    return fromBinary(request, asker, Optional.empty());
+  public Object fromBinary(byte[] request, ActorRef<?> replyTo) {
+    return fromBinary(request, replyTo, Optional.empty());
   }
 
   /** Deserializes a request from a client that must not refer to actors of the cluster. */
-  public Object fromBinary(byte[] request, ActorRef<?> asker, Others others) {
+  public Object fromBinary(
+      byte[] request, ActorRef<?> replyTo, ProxyActorResolver proxyActorResolver) {
     try {
-      return fromBinary(request, asker, Optional.of(others));
+      return fromBinary(request, replyTo, Optional.of(proxyActorResolver));
     } catch (StackOverflowError e) {
       throw new SerializationException("values are nested too deeply");
     }
   }
 
-  private Object fromBinary(byte[] request, ActorRef<?> asker, Optional<Others> others) {
-    if (request.length == 0 || Format.of(request[0]) != Format.WITH_LENGTHS) {
+  private Object fromBinary(
+      byte[] request, ActorRef<?> replyTo, Optional<ProxyActorResolver> others) {
+    if (request.length == 0
+        || SerializationFormat.of(request[0]) != SerializationFormat.WITH_LENGTHS) {
       throw new SerializationException("empty request or unsupported format");
     }
-    Worker w = workers.obtain();
+    PooledKryo w = workers.obtain();
     try {
-      Values.setAsker(w.kryo, asker);
-      others.ifPresent(o -> Values.setOthers(w.kryo, o));
+      ValueCodec.setReplyTo(w.kryo, replyTo);
+      others.ifPresent(o -> ValueCodec.setProxies(w.kryo, o));
       return read(w.kryo, request);
     } finally {
-      giveBack(w);
+      release(w);
     }
   }
 

@@ -8,20 +8,20 @@ import io.troupe.actors.fs.Name;
 
 /** A {@link Name} as its bytes. */
 final class NameCodec extends Serializer<Name> {
-  private final Values values;
+  private final ValueCodec valueCodec;
 
-  NameCodec(Values values) {
+  NameCodec(ValueCodec valueCodec) {
     super(false, true);
-    this.values = values;
+    this.valueCodec = valueCodec;
   }
 
   @Override
   public void write(Kryo kryo, Output out, Name name) {
-    values.writeBytes(out, name.bytes());
+    valueCodec.writeBytes(out, name.bytes());
   }
 
   @Override
   public Name read(Kryo kryo, Input in, Class<? extends Name> type) {
-    return Name.of(values.readBytes(in));
+    return Name.of(valueCodec.readBytes(in));
   }
 }

@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * calls the canonical constructor, so its validation also applies to received data.
  *
  * <p>A record is prefixed with its length, so a reader can skip unknown components and detect
- * missing ones: see {@link Added}. {@link Format} 1 has no lengths.
+ * missing ones: see {@link Added}. {@link SerializationFormat} 1 has no lengths.
  */
 final class RecordCodec extends Serializer<Object> {
   /** How a component is written, decided once from its static type. */
-  private enum Kind {
+  private enum ComponentKind {
     LONG,
     INT,
     BOOLEAN,
@@ -50,7 +50,7 @@ final class RecordCodec extends Serializer<Object> {
   }
 
   /** The size of a length prefix that fits the largest record. */
-  private static final int WIDE = 4;
+  private static final int MAX_LENGTH_BYTES = 4;
 
   /** Shared by all Kryo instances, so that the JVM compiles each handle once. */
   private static final ClassValue<MethodHandle> CONSTRUCTORS =
@@ -62,12 +62,12 @@ final class RecordCodec extends Serializer<Object> {
       };
 
   private final Class<?> type;
-  private final Values values;
-  private final Format format;
-  private final Kind[] kinds;
+  private final ValueCodec valueCodec;
+  private final SerializationFormat format;
+  private final ComponentKind[] kinds;
 
   /** The number of components without {@link Added}. */
-  private final int first;
+  private final int originalCount;
 
   /** Bytes left free for the length: a guess, so that long records are seldom moved. */
   private final int lengthBytes;
@@ -85,19 +85,20 @@ final class RecordCodec extends Serializer<Object> {
 
   private final MethodHandle constructor;
 
-  RecordCodec(Class<?> type, Values values, Format format) {
+  RecordCodec(Class<?> type, ValueCodec valueCodec, SerializationFormat format) {
     super(false, true);
     this.type = type;
-    this.values = values;
+    this.valueCodec = valueCodec;
     this.format = format;
     RecordComponent[] components = type.getRecordComponents();
     this.componentTypes =
         Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
-    this.kinds = Arrays.stream(componentTypes).map(RecordCodec::kindOf).toArray(Kind[]::new);
+    this.kinds =
+        Arrays.stream(componentTypes).map(RecordCodec::kindOf).toArray(ComponentKind[]::new);
     this.elementTypes =
         Arrays.stream(components).map(RecordCodec::elementType).toArray(Class<?>[]::new);
-    this.first = countFirst(components);
-    this.lengthBytes = Arrays.stream(kinds).anyMatch(RecordCodec::mayBeLong) ? WIDE : 1;
+    this.originalCount = countOriginal(components);
+    this.lengthBytes = Arrays.stream(kinds).anyMatch(RecordCodec::mayBeLong) ? MAX_LENGTH_BYTES : 1;
     this.offsets = Arrays.stream(components).mapToLong(c -> offsetOf(type, c.getName())).toArray();
     this.constructor = CONSTRUCTORS.get(type);
   }
@@ -154,7 +155,7 @@ final class RecordCodec extends Serializer<Object> {
     }
   }
 
-  private int countFirst(RecordComponent[] components) {
+  private int countOriginal(RecordComponent[] components) {
     int count = 0;
     for (int i = 0; i < components.length; i++) {
       if (!components[i].isAnnotationPresent(Added.class)) {
@@ -163,7 +164,7 @@ final class RecordCodec extends Serializer<Object> {
               type.getName() + "." + components[i].getName() + " follows an @Added component");
         }
         count++;
-      } else if (nothing(kinds[i]) == null) {
+      } else if (emptyValue(kinds[i]) == null) {
         throw new SerializationException(
             "%s.%s is @Added, but %s has no empty value: use an Optional"
                 .formatted(type.getName(), components[i].getName(), componentTypes[i].getName()));
@@ -175,7 +176,7 @@ final class RecordCodec extends Serializer<Object> {
   /**
    * Returns the value of a component that the writer omitted; null if the type has no empty value.
    */
-  private static @Nullable Object nothing(Kind kind) {
+  private static @Nullable Object emptyValue(ComponentKind kind) {
     return switch (kind) {
       case LONG -> 0L;
       case INT -> 0;
@@ -191,46 +192,46 @@ final class RecordCodec extends Serializer<Object> {
     };
   }
 
-  private static boolean mayBeLong(Kind kind) {
+  private static boolean mayBeLong(ComponentKind kind) {
     return switch (kind) {
       case TEXT, BYTES, LIST, SET, OPTIONAL, ANY -> true;
       default -> false;
     };
   }
 
-  private static Kind kindOf(Class<?> c) {
+  private static ComponentKind kindOf(Class<?> c) {
     if (c == long.class) {
-      return Kind.LONG;
+      return ComponentKind.LONG;
     } else if (c == int.class) {
-      return Kind.INT;
+      return ComponentKind.INT;
     } else if (c == boolean.class) {
-      return Kind.BOOLEAN;
+      return ComponentKind.BOOLEAN;
     } else if (c == String.class) {
-      return Kind.TEXT;
+      return ComponentKind.TEXT;
     } else if (c == byte[].class) {
-      return Kind.BYTES;
+      return ComponentKind.BYTES;
     } else if (c == List.class) {
-      return Kind.LIST;
+      return ComponentKind.LIST;
     } else if (c == Set.class) {
-      return Kind.SET;
+      return ComponentKind.SET;
     } else if (c == Optional.class) {
-      return Kind.OPTIONAL;
+      return ComponentKind.OPTIONAL;
     } else if (c == OptionalInt.class) {
-      return Kind.OPTIONAL_INT;
+      return ComponentKind.OPTIONAL_INT;
     } else if (c == ActorRef.class) {
-      return Kind.ACTOR;
+      return ComponentKind.ACTOR;
     } else if (c == UUID.class) {
-      return Kind.UUID;
+      return ComponentKind.UUID;
     } else if (c == Duration.class) {
-      return Kind.DURATION;
+      return ComponentKind.DURATION;
     } else if (c == Instant.class) {
-      return Kind.INSTANT;
+      return ComponentKind.INSTANT;
     } else if (c.isRecord() || (c.isEnum() && !c.isInterface())) {
-      return Kind.FINAL;
+      return ComponentKind.FINAL;
     } else if (c.isPrimitive() || c.isArray()) {
       throw new SerializationException("cannot serialize a component of type " + c.getName());
     }
-    return Kind.ANY;
+    return ComponentKind.ANY;
   }
 
   @Override
@@ -269,28 +270,28 @@ final class RecordCodec extends Serializer<Object> {
         case LONG -> out.writeLong(UnsafeApi.getLong(record, offsets[i]));
         case INT -> out.writeInt(UnsafeApi.getInt(record, offsets[i]));
         case BOOLEAN -> out.writeBoolean(UnsafeApi.getBoolean(record, offsets[i]));
-        case TEXT -> values.writeText(out, (String) component(record, i));
-        case BYTES -> values.writeBytes(out, (byte[]) component(record, i));
-        case LIST -> values.writeList(kryo, out, (List<?>) component(record, i));
-        case SET -> values.writeList(kryo, out, List.copyOf((Set<?>) component(record, i)));
-        case OPTIONAL -> values.writeOptional(kryo, out, (Optional<?>) component(record, i));
-        case OPTIONAL_INT -> values.writeOptionalInt(out, (OptionalInt) component(record, i));
-        case ACTOR -> values.writeActor(kryo, out, (ActorRef<?>) component(record, i));
-        case UUID -> values.writeUuid(out, (UUID) component(record, i));
-        case DURATION -> values.writeDuration(out, (Duration) component(record, i));
-        case INSTANT -> values.writeInstant(out, (Instant) component(record, i));
+        case TEXT -> valueCodec.writeText(out, (String) component(record, i));
+        case BYTES -> valueCodec.writeBytes(out, (byte[]) component(record, i));
+        case LIST -> valueCodec.writeList(kryo, out, (List<?>) component(record, i));
+        case SET -> valueCodec.writeList(kryo, out, List.copyOf((Set<?>) component(record, i)));
+        case OPTIONAL -> valueCodec.writeOptional(kryo, out, (Optional<?>) component(record, i));
+        case OPTIONAL_INT -> valueCodec.writeOptionalInt(out, (OptionalInt) component(record, i));
+        case ACTOR -> valueCodec.writeActor(kryo, out, (ActorRef<?>) component(record, i));
+        case UUID -> valueCodec.writeUuid(out, (UUID) component(record, i));
+        case DURATION -> valueCodec.writeDuration(out, (Duration) component(record, i));
+        case INSTANT -> valueCodec.writeInstant(out, (Instant) component(record, i));
         case FINAL -> kryo.writeObject(out, component(record, i));
-        case ANY -> values.writeAny(kryo, out, component(record, i));
+        case ANY -> valueCodec.writeAny(kryo, out, component(record, i));
       }
     }
   }
 
   @Override
   public Object read(Kryo kryo, Input in, Class<? extends Object> ignored) {
-    if (format == Format.WITHOUT_LENGTHS) {
-      return read(kryo, in, first);
+    if (format == SerializationFormat.WITHOUT_LENGTHS) {
+      return read(kryo, in, originalCount);
     }
-    int length = Values.length(in);
+    int length = ValueCodec.length(in);
     int outer = in.limit();
     int end = in.position() + length;
     in.setLimit(end);
@@ -306,8 +307,8 @@ final class RecordCodec extends Serializer<Object> {
   private Object read(Kryo kryo, Input in, int count) {
     Object[] args = new Object[kinds.length];
     for (int i = 0; i < kinds.length; i++) {
-      if (i >= count || (i >= first && in.position() == in.limit())) {
-        args[i] = nothing(kinds[i]);
+      if (i >= count || (i >= originalCount && in.position() == in.limit())) {
+        args[i] = emptyValue(kinds[i]);
         continue;
       }
       args[i] =
@@ -315,18 +316,18 @@ final class RecordCodec extends Serializer<Object> {
             case LONG -> in.readLong();
             case INT -> in.readInt();
             case BOOLEAN -> in.readBoolean();
-            case TEXT -> values.readText(in);
-            case BYTES -> values.readBytes(in);
-            case LIST -> checked(values.readList(kryo, in), i);
-            case SET -> Set.copyOf(checked(values.readList(kryo, in), i));
-            case OPTIONAL -> checked(values.readOptional(kryo, in), i);
-            case OPTIONAL_INT -> values.readOptionalInt(in);
-            case ACTOR -> values.readActor(kryo, in);
-            case UUID -> values.readUuid(in);
-            case DURATION -> values.readDuration(in);
-            case INSTANT -> values.readInstant(in);
+            case TEXT -> valueCodec.readText(in);
+            case BYTES -> valueCodec.readBytes(in);
+            case LIST -> checked(valueCodec.readList(kryo, in), i);
+            case SET -> Set.copyOf(checked(valueCodec.readList(kryo, in), i));
+            case OPTIONAL -> checked(valueCodec.readOptional(kryo, in), i);
+            case OPTIONAL_INT -> valueCodec.readOptionalInt(in);
+            case ACTOR -> valueCodec.readActor(kryo, in);
+            case UUID -> valueCodec.readUuid(in);
+            case DURATION -> valueCodec.readDuration(in);
+            case INSTANT -> valueCodec.readInstant(in);
             case FINAL -> kryo.readObject(in, componentTypes[i]);
-            case ANY -> values.readAny(kryo, in);
+            case ANY -> valueCodec.readAny(kryo, in);
           };
     }
     try {

@@ -18,7 +18,7 @@ import org.agrona.concurrent.status.AtomicCounter;
  * Nothing is kept for the next read: a driver with many sockets reads only those that are ready.
  */
 final class BatchReceiveEndpoint extends ReceiveChannelEndpoint {
-  private final DriverLoop loop;
+  private final MediaDriverLoop loop;
   private final UnsafeBuffer packet = new UnsafeBuffer(0, 0);
   private final DataHeaderFlyweight data = new DataHeaderFlyweight();
   private final SetupFlyweight setup = new SetupFlyweight();
@@ -29,7 +29,7 @@ final class BatchReceiveEndpoint extends ReceiveChannelEndpoint {
       DataPacketDispatcher dispatcher,
       AtomicCounter status,
       MediaDriver.Context context,
-      DriverLoop loop) {
+      MediaDriverLoop loop) {
     super(channel, dispatcher, status, context);
     this.loop = loop;
   }
@@ -67,9 +67,9 @@ final class BatchReceiveEndpoint extends ReceiveChannelEndpoint {
 
   private void split(UnsafeBuffer read, int length, InetSocketAddress from, int index) {
     int at = 0;
-    for (int end = AeronFrames.endOfPacket(read, at, length);
+    for (int end = AeronFrameScanner.endOfPacket(read, at, length);
         end > at;
-        end = AeronFrames.endOfPacket(read, at, length)) {
+        end = AeronFrameScanner.endOfPacket(read, at, length)) {
       packet.wrap(read, at, end - at);
       if (isValidFrame(packet, end - at)) {
         dispatch(end - at, from, index);
@@ -79,7 +79,7 @@ final class BatchReceiveEndpoint extends ReceiveChannelEndpoint {
   }
 
   private void dispatch(int length, InetSocketAddress from, int index) {
-    switch (AeronFrames.type(packet, 0)) {
+    switch (AeronFrameScanner.type(packet, 0)) {
       case HeaderFlyweight.HDR_TYPE_DATA, HeaderFlyweight.HDR_TYPE_PAD -> {
         data.wrap(packet);
         super.onDataPacket(data, packet, length, from, index);

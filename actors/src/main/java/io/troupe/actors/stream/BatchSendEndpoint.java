@@ -14,18 +14,18 @@ import org.agrona.concurrent.status.AtomicCounter;
  * a datagram, so the wire carries what Aeron's own endpoint sends with the smaller MTU.
  */
 final class BatchSendEndpoint extends SendChannelEndpoint {
-  private final DriverLoop loop;
-  private final BatchWriter writer;
+  private final MediaDriverLoop loop;
+  private final DatagramBatchWriter writer;
 
   BatchSendEndpoint(
       UdpChannel channel,
       AtomicCounter status,
       MediaDriver.Context context,
       DatagramSize size,
-      DriverLoop loop) {
+      MediaDriverLoop loop) {
     super(channel, status, context);
     this.loop = loop;
-    this.writer = new BatchWriter(new ChannelSocket(), size.bytes(), System::nanoTime);
+    this.writer = new DatagramBatchWriter(new ChannelSocket(), size.bytes(), System::nanoTime);
   }
 
   @Override
@@ -55,7 +55,7 @@ final class BatchSendEndpoint extends SendChannelEndpoint {
     loop.socketClosed();
   }
 
-  private final class ChannelSocket implements BatchWriter.Socket {
+  private final class ChannelSocket implements DatagramBatchWriter.Socket {
     @Override
     public boolean setSegmentSize(int bytes) {
       return UdpOffload.setSegmentSize(sendDatagramChannel, bytes);

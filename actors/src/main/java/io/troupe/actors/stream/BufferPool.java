@@ -13,10 +13,10 @@ import java.util.Optional;
  */
 public final class BufferPool {
   private static final int PAGE = 4096;
-  private static final int PAGES = Frame.MAX_PAYLOAD / PAGE;
+  private static final int PAGES = FrameHeader.MAX_PAYLOAD / PAGE;
 
   /** Free slabs that are kept for the next burst; others are left to the collector. */
-  private static final int KEPT = 32;
+  private static final int RETAINED_SLABS = 32;
 
   /** A set bit is a page that is used. */
   private record Slab(MemorySegment memory, BitSet used) {
@@ -40,11 +40,11 @@ public final class BufferPool {
   private final List<Slab> slabs = new ArrayList<>();
 
   public BufferPool(long limitBytes) {
-    this.maxSlabs = (int) Math.max(1, limitBytes / Frame.MAX_PAYLOAD);
+    this.maxSlabs = (int) Math.max(1, limitBytes / FrameHeader.MAX_PAYLOAD);
   }
 
   /**
-   * Allocates a buffer of 0 to {@link Frame#MAX_PAYLOAD} bytes.
+   * Allocates a buffer of 0 to {@link FrameHeader#MAX_PAYLOAD} bytes.
    *
    * @return empty if the pool is exhausted
    */
@@ -57,19 +57,20 @@ public final class BufferPool {
       for (Slab s : slabs) {
         int at = s.find(pages);
         if (at >= 0) {
-          return Optional.of(cut(s, at, pages, bytes));
+          return Optional.of(allocateIn(s, at, pages, bytes));
         }
       }
       if (slabs.size() == maxSlabs) {
         return Optional.empty();
       }
-      Slab added = new Slab(Arena.ofAuto().allocate(Frame.MAX_PAYLOAD, PAGE), new BitSet(PAGES));
+      Slab added =
+          new Slab(Arena.ofAuto().allocate(FrameHeader.MAX_PAYLOAD, PAGE), new BitSet(PAGES));
       slabs.add(added);
-      return Optional.of(cut(added, 0, pages, bytes));
+      return Optional.of(allocateIn(added, 0, pages, bytes));
     }
   }
 
-  private StreamBuffer cut(Slab slab, int at, int pages, int bytes) {
+  private StreamBuffer allocateIn(Slab slab, int at, int pages, int bytes) {
     slab.used.set(at, at + pages);
     return new StreamBuffer(
         slab.memory.asSlice((long) at * PAGE, bytes), () -> free(slab, at, pages));
@@ -84,7 +85,7 @@ public final class BufferPool {
   /** Releases the surplus free slabs after a burst. */
   public void trim() {
     synchronized (slabs) {
-      for (int i = slabs.size() - 1; i >= 0 && slabs.size() > KEPT; i--) {
+      for (int i = slabs.size() - 1; i >= 0 && slabs.size() > RETAINED_SLABS; i--) {
         if (slabs.get(i).used.isEmpty()) {
           slabs.remove(i);
         }
@@ -106,7 +107,7 @@ public final class BufferPool {
   /** Returns the size of all allocated slabs. */
   long sizeBytes() {
     synchronized (slabs) {
-      return (long) slabs.size() * Frame.MAX_PAYLOAD;
+      return (long) slabs.size() * FrameHeader.MAX_PAYLOAD;
     }
   }
 }

@@ -21,7 +21,7 @@ final class DatagramSender implements FrameSink {
   private final Runnable closed;
 
   // Guarded by this.
-  private final UnsafeBuffer header = new UnsafeBuffer(new byte[Frame.BYTES]);
+  private final UnsafeBuffer header = new UnsafeBuffer(new byte[FrameHeader.BYTES]);
   private final UnsafeBuffer body = new UnsafeBuffer(0, 0);
   private final BufferClaim firstOfBatch = new BufferClaim();
   private final BufferClaim following = new BufferClaim();
@@ -44,56 +44,56 @@ final class DatagramSender implements FrameSink {
   }
 
   @Override
-  public Sent trySend(Frame frame, MemorySegment payload) {
-    Sent sent;
+  public SendResult trySend(FrameHeader frame, MemorySegment payload) {
+    SendResult sendResult;
     synchronized (this) {
       frame.encode(header);
       if (payload.byteSize() > 0) {
-        Sender.wrap(body, payload);
+        IpcFrameSender.wrap(body, payload);
       }
-      sent = publish(Frame.BYTES, (int) payload.byteSize());
+      sendResult = publish(FrameHeader.BYTES, (int) payload.byteSize());
     }
-    return transmitted(sent);
+    return transmitted(sendResult);
   }
 
   /** Sends the remaining bytes as one message, and leaves the buffer's position unchanged. */
-  Sent trySend(ByteBuffer bytes) {
-    Sent sent;
+  SendResult trySend(ByteBuffer bytes) {
+    SendResult sendResult;
     synchronized (this) {
       body.wrap(bytes, bytes.position(), bytes.remaining());
-      sent = publish(0, bytes.remaining());
+      sendResult = publish(0, bytes.remaining());
     }
-    return transmitted(sent);
+    return transmitted(sendResult);
   }
 
-  private Sent transmitted(Sent sent) {
-    if (sent == Sent.DONE) {
+  private SendResult transmitted(SendResult sendResult) {
+    if (sendResult == SendResult.DONE) {
       transmit.run();
     }
-    return sent;
+    return sendResult;
   }
 
   /** Returns what an attempt to send a message of this length would return now. */
-  synchronized Sent room(long messageBytes) {
+  synchronized SendResult checkCapacity(long messageBytes) {
     if (broken || !publication.isConnected()) {
-      return Sent.GONE;
+      return SendResult.GONE;
     }
     // One datagram more than the fragments need, for the padding at the end of a term.
     long needed = (Math.ceilDiv(messageBytes, size.payloadBytes()) + 1) * size.bytes();
-    return publication.availableWindow() >= needed ? Sent.DONE : Sent.FULL;
+    return publication.availableWindow() >= needed ? SendResult.DONE : SendResult.FULL;
   }
 
-  private Sent publish(int headerBytes, int bodyBytes) {
+  private SendResult publish(int headerBytes, int bodyBytes) {
     int length = headerBytes + bodyBytes;
-    Sent room = room(length);
-    if (room != Sent.DONE) {
-      return room;
+    SendResult capacity = checkCapacity(length);
+    if (capacity != SendResult.DONE) {
+      return capacity;
     }
     int batch = size.batchPayloadBytes();
     for (int at = 0; at < length && !broken; at += batch) {
       broken = !publishBatch(at, Math.min(length, at + batch), headerBytes, length);
     }
-    return broken ? Sent.GONE : Sent.DONE;
+    return broken ? SendResult.GONE : SendResult.DONE;
   }
 
   /** Commits the first fragment last, so that a running driver never sends a part of the batch. */
@@ -114,7 +114,7 @@ final class DatagramSender implements FrameSink {
     }
   }
 
-  /** Returns false if the receiver has gone since {@link #room} was checked. */
+  /** Returns false if the receiver has gone since {@link #checkCapacity} was checked. */
   private boolean fill(BufferClaim claim, int at, int headerBytes, int length) {
     int bytes = Math.min(size.payloadBytes(), length - at);
     long position;

@@ -5,7 +5,7 @@ import java.lang.foreign.MemorySegment;
 /** Sends frames to the peer without blocking. */
 interface FrameSink {
   /** The outcome of an attempt to send. */
-  enum Sent {
+  enum SendResult {
     DONE,
     /** Back pressure: retry later. */
     FULL,
@@ -14,16 +14,18 @@ interface FrameSink {
   }
 
   /** The payload is copied if and only if the frame was sent. */
-  Sent trySend(Frame frame, MemorySegment payload);
+  SendResult trySend(FrameHeader frame, MemorySegment payload);
 
   /**
    * Sends a request. Its payload is copied if and only if it was sent.
    *
-   * @param beginBy the deadline for starting the request, by the OSD's clock
+   * @param startDeadline the deadline for starting the request, by the OSD's clock
    */
-  default Sent trySend(long connection, long correlation, long beginBy, Pending p) {
+  default SendResult trySend(
+      long connection, long correlation, long startDeadline, PendingObjectRequest p) {
     return trySend(
-        Frame.request(connection, correlation, p.request(), beginBy, p.payload()), p.payload());
+        FrameHeader.request(connection, correlation, p.request(), startDeadline, p.payload()),
+        p.payload());
   }
 
   void close();

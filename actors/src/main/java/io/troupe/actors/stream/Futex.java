@@ -24,7 +24,7 @@ final class Futex {
   private static final int WAKE = 1;
 
   /** The system call number, since libc has no wrapper. */
-  private static final Optional<Long> NUMBER =
+  private static final Optional<Long> SYSCALL_NUMBER =
       !System.getProperty("os.name", "").equals("Linux")
           ? Optional.empty()
           : switch (System.getProperty("os.arch", "")) {
@@ -33,14 +33,16 @@ final class Futex {
             default -> Optional.empty();
           };
 
-  private static final long FUTEX = NUMBER.orElse(0L);
+  private static final long FUTEX = SYSCALL_NUMBER.orElse(0L);
 
   /**
    * Null without native access. Programs that use the client may lack it, and must get no warning
    * or error.
    */
   private static final @Nullable MethodHandle CALL =
-      Futex.class.getModule().isNativeAccessEnabled() && NUMBER.isPresent() ? handle() : null;
+      Futex.class.getModule().isNativeAccessEnabled() && SYSCALL_NUMBER.isPresent()
+          ? handle()
+          : null;
 
   private Futex() {}
 
@@ -53,7 +55,7 @@ final class Futex {
         Linker.Option.firstVariadicArg(1));
   }
 
-  static boolean isThere() {
+  static boolean isAvailable() {
     return CALL != null;
   }
 
@@ -62,10 +64,10 @@ final class Futex {
    */
   static void sleep(MemorySegment word, int expected, long nanos) {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment limit = arena.allocate(2 * JAVA_LONG.byteSize());
-      limit.set(JAVA_LONG, 0, TimeUnit.NANOSECONDS.toSeconds(nanos));
-      limit.set(JAVA_LONG, JAVA_LONG.byteSize(), nanos % TimeUnit.SECONDS.toNanos(1));
-      call(word, WAIT, expected, limit);
+      MemorySegment timeout = arena.allocate(2 * JAVA_LONG.byteSize());
+      timeout.set(JAVA_LONG, 0, TimeUnit.NANOSECONDS.toSeconds(nanos));
+      timeout.set(JAVA_LONG, JAVA_LONG.byteSize(), nanos % TimeUnit.SECONDS.toNanos(1));
+      call(word, WAIT, expected, timeout);
     }
   }
 
@@ -74,10 +76,10 @@ final class Futex {
   }
 
   /** Ignores the result: the sleeper rechecks anyway, and the waker can do nothing more. */
-  private static void call(MemorySegment word, int operation, int value, MemorySegment limit) {
+  private static void call(MemorySegment word, int operation, int value, MemorySegment timeout) {
     try {
       long unused =
-          (long) Objects.requireNonNull(CALL).invokeExact(FUTEX, word, operation, value, limit);
+          (long) Objects.requireNonNull(CALL).invokeExact(FUTEX, word, operation, value, timeout);
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {

@@ -55,7 +55,8 @@ public final class ObjectBatch {
    *
    * @param bytes the data read; empty for a write
    */
-  public record Served(long incarnation, long rank, int truncateEpoch, MemorySegment bytes) {}
+  public record MemberResult(
+      long incarnation, long sequence, int truncateEpoch, MemorySegment bytes) {}
 
   private final List<Member> members = new ArrayList<>();
   private int requestBytes = HEAD_BYTES;
@@ -85,7 +86,7 @@ public final class ObjectBatch {
     int length = member.request().lengthBytes();
     int request = requestBytes + ENTRY_BYTES + (member.isWrite() ? length : 0);
     int reply = replyBytes + ENTRY_BYTES + (member.isWrite() ? 0 : length);
-    if (members.size() == MAX_MEMBERS || Math.max(request, reply) > Frame.MAX_PAYLOAD) {
+    if (members.size() == MAX_MEMBERS || Math.max(request, reply) > FrameHeader.MAX_PAYLOAD) {
       return false;
     }
     members.add(member);
@@ -160,14 +161,14 @@ public final class ObjectBatch {
   }
 
   /** Encodes a reply; an empty outcome declines its member. */
-  public static MemorySegment encodeReply(List<Optional<Served>> outcomes) {
+  public static MemorySegment encodeReply(List<Optional<MemberResult>> outcomes) {
     long read =
         outcomes.stream().flatMap(Optional::stream).mapToLong(s -> s.bytes.byteSize()).sum();
     ByteBuffer out = allocate(Math.toIntExact((long) outcomes.size() * ENTRY_BYTES + read));
-    for (Optional<Served> outcome : outcomes) {
-      Served s = outcome.orElseGet(() -> new Served(0, 0, 0, MemorySegment.NULL));
+    for (Optional<MemberResult> outcome : outcomes) {
+      MemberResult s = outcome.orElseGet(() -> new MemberResult(0, 0, 0, MemorySegment.NULL));
       out.put((byte) (outcome.isPresent() ? 1 : 0));
-      out.putLong(s.incarnation).putLong(s.rank).putInt(s.truncateEpoch);
+      out.putLong(s.incarnation).putLong(s.sequence).putInt(s.truncateEpoch);
       out.put(s.bytes.asByteBuffer());
     }
     return MemorySegment.ofBuffer(out.clear());
@@ -192,14 +193,14 @@ public final class ObjectBatch {
    * @return for each member its result, or nothing if the OSD has declined it
    * @throws IllegalArgumentException if the reply is malformed
    */
-  public List<Optional<Transfer>> decodeReply(MemorySegment reply) {
-    List<Optional<Transfer>> results = new ArrayList<>(members.size());
+  public List<Optional<TransferResult>> decodeReply(MemorySegment reply) {
+    List<Optional<TransferResult>> results = new ArrayList<>(members.size());
     ByteBuffer in = view(reply);
     for (Member m : members) {
       require(in.remaining() >= ENTRY_BYTES, "truncated outcome");
       boolean isServed = in.get() != 0;
       long incarnation = in.getLong();
-      long rank = in.getLong();
+      long sequence = in.getLong();
       int epoch = in.getInt();
       int length = m.request().lengthBytes();
       if (isServed && !m.isWrite()) {
@@ -208,7 +209,8 @@ public final class ObjectBatch {
       results.add(
           isServed
               ? Optional.of(
-                  new Transfer(length, incarnation, m.isWrite() ? Transfer.SYNCED : epoch, rank))
+                  new TransferResult(
+                      length, incarnation, m.isWrite() ? TransferResult.SYNCED : epoch, sequence))
               : Optional.empty());
     }
     require(!in.hasRemaining(), "trailing bytes");

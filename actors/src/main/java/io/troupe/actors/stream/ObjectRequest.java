@@ -16,7 +16,8 @@ import java.util.Optional;
  * @param set the addressed replica set; 0 for the OSD's unreplicated data
  * @param rewrite present for the replay of an acknowledged write that may have been lost
  * @param referral present for a read from a set by a client that accepts redirects
- * @param syncs asks the OSD to sync a plain write before it replies; see {@link Transfer#isSynced}
+ * @param syncs asks the OSD to sync a plain write before it replies; see {@link
+ *     TransferResult#isSynced}
  * @param mtime the file's modification time; the OSD commits it with the end of a write that syncs,
  *     see {@link io.troupe.actors.replica.SyncedEnd}
  */
@@ -67,8 +68,8 @@ public record ObjectRequest(
   public record Append(long writer, int number, int before, int lengthBytes, int objectSizeBytes) {}
 
   /**
-   * Identifies a replayed write by the {@link Transfer#rank sequence numbers} that the OSD
-   * assigned. The OSD applies it only to ranges in which it was lost and no newer data exists.
+   * Identifies a replayed write by the {@link TransferResult#sequence sequence numbers} that the
+   * OSD assigned. The OSD applies it only to ranges in which it was lost and no newer data exists.
    *
    * @param applied the sequence number of its latest application
    * @param order the original sequence number; writes with a higher one are newer. Not negative
@@ -87,8 +88,8 @@ public record ObjectRequest(
       int viewVersion,
       Optional<Append> append,
       int set,
-      Optional<Rewrite> rewrite,
-      Optional<Referral> referral) {
+      Optional<Rewrite> replay,
+      Optional<Referral> redirectHint) {
     this(
         kind,
         file,
@@ -99,8 +100,8 @@ public record ObjectRequest(
         viewVersion,
         append,
         set,
-        rewrite,
-        referral,
+        replay,
+        redirectHint,
         false,
         Optional.empty());
   }
@@ -134,7 +135,7 @@ public record ObjectRequest(
       int viewVersion,
       Optional<Append> append,
       int set,
-      Optional<Rewrite> rewrite) {
+      Optional<Rewrite> replay) {
     this(
         kind,
         file,
@@ -145,7 +146,7 @@ public record ObjectRequest(
         viewVersion,
         append,
         set,
-        rewrite,
+        replay,
         Optional.empty());
   }
 

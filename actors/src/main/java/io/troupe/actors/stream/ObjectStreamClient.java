@@ -4,7 +4,7 @@ import io.troupe.actors.access.Grant;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.security.Mode;
+import io.troupe.actors.security.SecurityMode;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,21 +37,21 @@ public final class ObjectStreamClient implements AutoCloseable {
   /** Servers of this process are called without a stream. */
   private final boolean direct;
 
-  private final String hostId = Addresses.hostId();
+  private final String hostId = UdpAddresses.hostId();
   private final long id = ThreadLocalRandom.current().nextLong();
   private final AtomicLong connectionsMade = new AtomicLong();
   private final Map<StreamEndpoint, OsdLink> connections = new ConcurrentHashMap<>();
   private final ExecutorService connecting =
       Executors.newCachedThreadPool(
           Thread.ofPlatform().name("stream-connect-", 0).daemon().factory());
-  private final LinkPoller poller = new LinkPoller(CLOSED, connecting, this::sweep);
+  private final OsdLinkPoller poller = new OsdLinkPoller(CLOSED, connecting, this::sweep);
   private final UnreachableOsds unreachable = new UnreachableOsds();
-  private Drivers.@Nullable Driver ownDriver;
+  private MediaDriverLauncher.@Nullable EmbeddedDriver ownDriver;
 
   /** Created with the first connection to another process, if possible. */
-  private Optional<ClientAlarm> alarm = Optional.empty();
+  private Optional<ClientWakeupFile> wakeupFile = Optional.empty();
 
-  private boolean alarmTried;
+  private boolean wakeupFileTried;
 
   private ObjectStreamClient(StreamSettings settings, boolean direct) {
     this.settings = settings;
@@ -67,7 +67,7 @@ public final class ObjectStreamClient implements AutoCloseable {
    * Calls an OSD directly if it runs in this process and has the same stream directory, as the OSD
    * of the caller's own node does. All others are reached by streams.
    */
-  public static ObjectStreamClient startBesideServers(StreamSettings settings) {
+  public static ObjectStreamClient startWithInProcessLinks(StreamSettings settings) {
     return start(settings, true);
   }
 
@@ -82,17 +82,17 @@ public final class ObjectStreamClient implements AutoCloseable {
    *
    * @param memory has the request's length and is accessible from any thread. A write's data must
    *     not change until the stage completes; a read's destination is never written after that
-   * @param patience limits the time in the queue and, separately, the wait for the OSD
+   * @param timeout limits the time in the queue and, separately, the wait for the OSD
    * @return failures are values. ETIMEDOUT means no reply, and is safe to retry: an OSD never
    *     starts a request from an earlier connection or after its deadline
    */
-  public CompletionStage<Result<Transfer>> transfer(
-      StreamEndpoint osd, ObjectRequest request, MemorySegment memory, Duration patience) {
-    return request(osd, new Pending(request, memory, patience));
+  public CompletionStage<Result<TransferResult>> transfer(
+      StreamEndpoint osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
+    return request(osd, new PendingObjectRequest(request, memory, timeout));
   }
 
   /** Transfers with the configured request timeout. */
-  public CompletionStage<Result<Transfer>> transfer(
+  public CompletionStage<Result<TransferResult>> transfer(
       StreamEndpoint osd, ObjectRequest request, MemorySegment memory) {
     return transfer(osd, request, memory, settings.requestTimeout());
   }
@@ -101,26 +101,27 @@ public final class ObjectStreamClient implements AutoCloseable {
    * Whether the OSD answers pings on an open connection, regardless of its disk. If there is no
    * connection, this starts one for later calls.
    */
-  public boolean hears(StreamEndpoint osd) {
+  public boolean isReachable(StreamEndpoint osd) {
     return poller.isRunning() && link(osd).isOpen();
   }
 
-  public boolean isNear(StreamEndpoint osd) {
+  public boolean isOnSameHost(StreamEndpoint osd) {
     return osd.hostId().equals(hostId);
   }
 
-  public int number() {
+  public int clientId() {
     return Long.hashCode(id);
   }
 
   private OsdLink link(StreamEndpoint osd) {
     OsdLink c = connections.get(osd);
     return c == null || c.isReplaceable(System.nanoTime())
-        ? connections.compute(osd, this::connectUnlessDone)
+        ? connections.compute(osd, this::connectIfNeeded)
         : c;
   }
 
-  private CompletionStage<Result<Transfer>> request(StreamEndpoint osd, Pending pending) {
+  private CompletionStage<Result<TransferResult>> request(
+      StreamEndpoint osd, PendingObjectRequest pending) {
     if (!poller.isRunning()) {
       return CompletableFuture.completedFuture(Result.failed(Errno.EIO, CLOSED));
     }
@@ -136,7 +137,7 @@ public final class ObjectStreamClient implements AutoCloseable {
     return poller.size();
   }
 
-  private OsdLink connectUnlessDone(StreamEndpoint osd, @Nullable OsdLink current) {
+  private OsdLink connectIfNeeded(StreamEndpoint osd, @Nullable OsdLink current) {
     if (current != null && !current.isReplaceable(System.nanoTime())) {
       return current;
     }
@@ -145,12 +146,12 @@ public final class ObjectStreamClient implements AutoCloseable {
             ? ObjectStreamServer.ofThisProcess(osd)
                 .filter(server -> server.settings().directory().equals(settings.directory()))
             : Optional.empty();
-    CompletableFuture<Route> routing = new CompletableFuture<>();
+    CompletableFuture<OsdStreamRoute> routing = new CompletableFuture<>();
     OsdLink c =
-        here.<OsdLink>map(server -> new InProcess(osd, server, settings))
+        here.<OsdLink>map(server -> new InProcessOsdLink(osd, server, settings))
             .orElseGet(
                 () ->
-                    new Connection(
+                    new AeronOsdLink(
                         id,
                         connectionsMade.incrementAndGet(),
                         osd,
@@ -164,40 +165,41 @@ public final class ObjectStreamClient implements AutoCloseable {
     return c;
   }
 
-  private Route route(StreamEndpoint osd) {
+  private OsdStreamRoute route(StreamEndpoint osd) {
     Path directory = Path.of(osd.driverDirectory());
     // Shared memory does not authenticate the client's key.
     if (osd.hostId().equals(hostId)
         && Files.isDirectory(directory)
         && Files.isExecutable(directory) // only the OSD's user and root can enter it
-        && settings.security().grant().filter(Grant::isLimited).isEmpty()
-        && (settings.security().mode() == Mode.NONE || DriverDirectories.isOfThisUser(directory))) {
-      if (!DriverDirectories.isAlive(directory)) {
+        && settings.tlsContext().grant().filter(Grant::isLimited).isEmpty()
+        && (settings.tlsContext().mode() == SecurityMode.NONE
+            || MediaDriverDirectories.isOwnedByCurrentUser(directory))) {
+      if (!MediaDriverDirectories.isAlive(directory)) {
         // Fail at once; Aeron would wait ten seconds for the driver.
         throw new IllegalStateException("its process has ended");
       }
-      if (Route.isOpen(osd)) {
+      if (OsdStreamRoute.isDriverAccessible(osd)) {
         try {
-          return Route.overIpc(osd, alarm().map(ClientAlarm::file));
+          return OsdStreamRoute.overIpc(osd, wakeupFile().map(ClientWakeupFile::file));
         } catch (RuntimeException e) {
           LOG.warn("event=no-shared-memory osd={} cause={}", osd.udp(), e.getMessage());
         }
       }
     }
-    return Route.overUdp(osd, ownDriver());
+    return OsdStreamRoute.overUdp(osd, ownDriver());
   }
 
-  private synchronized Optional<ClientAlarm> alarm() {
-    if (!alarmTried) {
-      alarmTried = true;
-      alarm = ClientAlarm.of(poller.idle(), settings.directory());
+  private synchronized Optional<ClientWakeupFile> wakeupFile() {
+    if (!wakeupFileTried) {
+      wakeupFileTried = true;
+      wakeupFile = ClientWakeupFile.of(poller.idle(), settings.directory());
     }
-    return alarm;
+    return wakeupFile;
   }
 
-  private synchronized Drivers.Driver ownDriver() {
+  private synchronized MediaDriverLauncher.EmbeddedDriver ownDriver() {
     if (ownDriver == null) {
-      ownDriver = Drivers.launch(settings);
+      ownDriver = MediaDriverLauncher.launch(settings);
       ownDriver.deliverTo(poller::pollOnCaller);
     }
     return ownDriver;
@@ -217,10 +219,10 @@ public final class ObjectStreamClient implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    Drivers.@Nullable Driver driver;
+    MediaDriverLauncher.@Nullable EmbeddedDriver driver;
     synchronized (this) {
       driver = ownDriver;
-      alarm.ifPresent(ClientAlarm::close);
+      wakeupFile.ifPresent(ClientWakeupFile::close);
     }
     CloseHelper.close(driver);
   }

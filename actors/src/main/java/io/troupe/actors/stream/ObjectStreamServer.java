@@ -6,7 +6,7 @@ import io.aeron.ExclusivePublication;
 import io.aeron.Image;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
-import io.troupe.actors.carry.CarryingThread;
+import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.directory.StreamEndpoint;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -24,37 +24,37 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An OSD's end of the object streams: an embedded media driver, and a thread that receives requests
- * for the {@link Reception}. The driver's thread receives the requests of other hosts itself, so
- * "the polling thread" is whichever thread holds the lock.
+ * for the {@link StreamServerProtocol}. The driver's thread receives the requests of other hosts
+ * itself, so "the polling thread" is whichever thread holds the lock.
  */
 public final class ObjectStreamServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ObjectStreamServer.class);
 
   static final int REQUEST_STREAM = 7_001;
-  private static final int FRAGMENTS_AT_ONCE = 64;
+  private static final int FRAGMENTS_PER_POLL = 64;
   private static final long SWEEP_NANOS = 1_000_000_000;
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long STOP_MILLIS = 5_000;
 
   /** Executes requests. */
-  public interface Handler {
+  public interface RequestHandler {
     /**
      * Handles a request on the receiving thread; must not block.
      *
      * @param payload the verified data of a write, empty for a read; valid until the reply
      */
-    void onRequest(ObjectRequest request, MemorySegment payload, Responder responder);
+    void onRequest(ObjectRequest request, MemorySegment payload, ObjectResponder responder);
   }
 
   /** The Aeron client and its streams. Aeron closes them if this process pauses for too long. */
-  private record Streams(
-      SharedAeron client, Subscription ipc, Subscription udp, ExclusivePublication prototype)
+  private record AeronResources(
+      SharedAeronClient client, Subscription ipc, Subscription udp, ExclusivePublication prototype)
       implements AutoCloseable {
-    static Streams open(String directory, String address, ResponseChannel responses) {
-      SharedAeron client = SharedAeron.of(directory);
+    static AeronResources open(String directory, String address, ResponseChannel responses) {
+      SharedAeronClient client = SharedAeronClient.of(directory);
       try {
         Aeron a = client.aeron();
-        return new Streams(
+        return new AeronResources(
             client,
             a.addSubscription(ReplyChannel.IPC, REQUEST_STREAM),
             a.addSubscription(ReplyChannel.udp(address), REQUEST_STREAM),
@@ -65,7 +65,7 @@ public final class ObjectStreamServer implements AutoCloseable {
       }
     }
 
-    boolean haveEnded() {
+    boolean isClosed() {
       return client.aeron().isClosed();
     }
 
@@ -76,73 +76,74 @@ public final class ObjectStreamServer implements AutoCloseable {
   }
 
   /** The running servers of this process by driver directory. Local clients call them directly. */
-  private static final Map<String, ObjectStreamServer> HERE = new ConcurrentHashMap<>();
+  private static final Map<String, ObjectStreamServer> LOCAL_SERVERS = new ConcurrentHashMap<>();
 
   private final StreamSettings settings;
-  private final Drivers.Driver driver;
+  private final MediaDriverLauncher.EmbeddedDriver driver;
   private final StreamEndpoint endpoint;
   private final ResponseChannel responses;
-  private final PollerIdle idle;
-  private final Wakeups.Key wakeup;
-  private final Reception reception;
-  private final Assembly fromHost;
-  private final Assembly fromNetwork;
-  private final Tunnels tunnels;
+  private final PollerIdleStrategy idle;
+  private final WakeupRegistry.Key wakeup;
+  private final StreamServerProtocol protocol;
+  private final FrameAssembler fromHost;
+  private final FrameAssembler fromNetwork;
+  private final TlsTunnelAcceptor tlsTunnelAcceptor;
   private final AtomicBoolean running = new AtomicBoolean(true);
   private final ReentrantLock polling = new ReentrantLock();
-  private final Runnable takeRequestsIn = this::takeRequestsIn;
+  private final Runnable receiveRequests = this::receiveRequests;
   private final Thread poller;
 
   /** The number of peers of older releases, which cannot wake this server. */
-  private final AtomicInteger others = new AtomicInteger();
+  private final AtomicInteger peersWithoutWakeup = new AtomicInteger();
 
   /** The number of peers in other processes that can wake this server. */
-  private final AtomicInteger neighbours = new AtomicInteger();
+  private final AtomicInteger peersWithWakeup = new AtomicInteger();
 
   /** Owned by the polling thread once it runs. */
-  private Streams streams;
+  private AeronResources aeronResources;
 
   private long sweptNanos = System.nanoTime();
-  private PollerIdle.Outlook outlook = PollerIdle.Outlook.NOTHING;
+  private PollerIdleStrategy.Urgency urgency = PollerIdleStrategy.Urgency.NOTHING;
 
   private ObjectStreamServer(
       StreamSettings settings,
-      Handler handler,
-      Drivers.Driver driver,
-      PollerIdle idle,
+      RequestHandler handler,
+      MediaDriverLauncher.EmbeddedDriver driver,
+      PollerIdleStrategy idle,
       String address) {
     this.settings = settings;
     this.idle = idle;
     this.driver = driver;
-    this.responses = new ResponseChannel(Addresses.otherFreePort(address));
-    this.streams = Streams.open(driver.directory(), address, responses);
+    this.responses = new ResponseChannel(UdpAddresses.otherFreePort(address));
+    this.aeronResources = AeronResources.open(driver.directory(), address, responses);
     this.endpoint =
         new StreamEndpoint(
-            Addresses.hostId(), driver.directory(), address, responses.control().getPort());
-    this.tunnels = new Tunnels(settings, new AeronWays(), this::fromNetwork);
-    this.reception =
-        new Reception(
+            UdpAddresses.hostId(), driver.directory(), address, responses.control().getPort());
+    this.tlsTunnelAcceptor =
+        new TlsTunnelAcceptor(settings, new AeronPublicationFactory(), this::fromNetwork);
+    this.protocol =
+        new StreamServerProtocol(
             driver.directory(),
             settings,
-            Rules.ALL,
+            StreamSafetyRules.ALL,
             handler,
-            tunnels.back(),
+            tlsTunnelAcceptor.replyStreamFactory(),
             System::nanoTime,
             idle::wake);
-    this.fromHost = new Assembly(reception.from(true));
-    this.fromNetwork = new Assembly(reception.from(false));
-    this.poller = CarryingThread.forPoller(this::poll, "stream-server");
+    this.fromHost = new FrameAssembler(protocol.frameHandler(true));
+    this.fromNetwork = new FrameAssembler(protocol.frameHandler(false));
+    this.poller = CallerRunsThread.forPoller(this::poll, "stream-server");
     this.poller.setDaemon(true);
-    this.wakeup = new Wakeups.Key(driver.directory(), REQUEST_STREAM);
-    if (Futex.isThere()) {
+    this.wakeup = new WakeupRegistry.Key(driver.directory(), REQUEST_STREAM);
+    if (Futex.isAvailable()) {
       try {
-        idle.sleepBy(Alarm.Shared.create(wakeup.file()));
+        idle.useSignal(WakeupSignal.FutexSignal.create(wakeup.file()));
       } catch (IOException e) {
         // requests wait until the poller's sleep ends
         LOG.warn("event=no-alarm reason=\"{}\"", e.toString());
       }
     }
-    Wakeups.listen(wakeup, idle::wake);
+    WakeupRegistry.listen(wakeup, idle::wake);
   }
 
   /**
@@ -150,15 +151,16 @@ public final class ObjectStreamServer implements AutoCloseable {
    *
    * @param host the address at which remote clients reach the server
    */
-  public static ObjectStreamServer start(StreamSettings settings, String host, Handler handler) {
-    PollerIdle idle = new PollerIdle();
-    Drivers.Driver driver = Drivers.launch(settings);
+  public static ObjectStreamServer start(
+      StreamSettings settings, String host, RequestHandler handler) {
+    PollerIdleStrategy idle = new PollerIdleStrategy();
+    MediaDriverLauncher.EmbeddedDriver driver = MediaDriverLauncher.launch(settings);
     try {
       ObjectStreamServer server =
-          new ObjectStreamServer(settings, handler, driver, idle, Addresses.freePort(host));
+          new ObjectStreamServer(settings, handler, driver, idle, UdpAddresses.freePort(host));
       server.poller.start();
       driver.deliverTo(server::pollOnCaller);
-      HERE.put(driver.directory(), server);
+      LOCAL_SERVERS.put(driver.directory(), server);
       return server;
     } catch (RuntimeException e) {
       driver.close();
@@ -178,7 +180,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   /** Returns the server at the endpoint, if it is running in this process. */
   static Optional<ObjectStreamServer> ofThisProcess(StreamEndpoint endpoint) {
     // The response port is not compared, because an older DIR drops it.
-    return Optional.ofNullable(HERE.get(endpoint.driverDirectory()))
+    return Optional.ofNullable(LOCAL_SERVERS.get(endpoint.driverDirectory()))
         .filter(
             s ->
                 s.endpoint.hostId().equals(endpoint.hostId())
@@ -195,18 +197,18 @@ public final class ObjectStreamServer implements AutoCloseable {
   }
 
   /** Returns the protocol state machine, to which in-process links submit requests directly. */
-  Reception reception() {
-    return reception;
+  StreamServerProtocol protocol() {
+    return protocol;
   }
 
   /** Closes the Aeron client, as Aeron does after this process has paused for ten seconds. */
-  void endAeronClient() {
-    streams.client.aeron().close();
+  void closeAeronClient() {
+    aeronResources.client.aeron().close();
   }
 
   // ---- the polling thread
 
-  private Assembly fromNetwork() {
+  private FrameAssembler fromNetwork() {
     return fromNetwork;
   }
 
@@ -214,14 +216,14 @@ public final class ObjectStreamServer implements AutoCloseable {
     while (running.get()) {
       try {
         long work;
-        PollerIdle.Outlook next;
+        PollerIdleStrategy.Urgency next;
         polling.lock();
         try {
-          if (streams.haveEnded()) {
+          if (aeronResources.isClosed()) {
             reopen();
           }
           work = pollOnce();
-          next = outlook;
+          next = urgency;
         } finally {
           polling.unlock();
         }
@@ -243,12 +245,12 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
     try {
       // Reopening waits for the driver, so it is left to the server's own thread.
-      if (!running.get() || streams.haveEnded()) {
+      if (!running.get() || aeronResources.isClosed()) {
         return false;
       }
       long work = pollOnce();
-      if (outlook == PollerIdle.Outlook.PRESSING) {
-        idle.rouse();
+      if (urgency == PollerIdleStrategy.Urgency.PRESSING) {
+        idle.wakeFromLongSleep();
       }
       return work > 0;
     } catch (RuntimeException e) {
@@ -259,68 +261,71 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
   }
 
-  private void takeRequestsIn() {
-    streams.ipc.poll(fromHost, FRAGMENTS_AT_ONCE);
-    if (streams.udp.poll(tunnels, FRAGMENTS_AT_ONCE) > 0) {
+  private void receiveRequests() {
+    aeronResources.ipc.poll(fromHost, FRAGMENTS_PER_POLL);
+    if (aeronResources.udp.poll(tlsTunnelAcceptor, FRAGMENTS_PER_POLL) > 0) {
       // The senders are waiting for a flow control update.
-      Wakeups.wake(Wakeups.Key.ofDriver(driver.directory()));
+      WakeupRegistry.wake(WakeupRegistry.Key.ofDriver(driver.directory()));
     }
   }
 
   private long pollOnce() {
-    Streams s = streams;
+    AeronResources s = aeronResources;
     // The shard region and the shard only pass a request on, so this thread runs them itself.
-    CarryingThread.carryIfPossible(takeRequestsIn);
-    boolean pressing = tunnels.attend();
-    pressing |= reception.attend();
-    long opened = reception.open();
+    CallerRunsThread.runInlineIfPossible(receiveRequests);
+    boolean urgent = tlsTunnelAcceptor.advanceHandshakes();
+    urgent |= protocol.flushReplies();
+    long opened = protocol.finishConnections();
     if (System.nanoTime() - sweptNanos > SWEEP_NANOS) {
       sweptNanos = System.nanoTime();
-      reception.sweep();
+      protocol.sweep();
       fromHost.retain(session -> s.ipc.imageBySessionId(session) != null);
-      tunnels.retain(session -> s.udp.imageBySessionId(session) != null);
+      tlsTunnelAcceptor.retain(session -> s.udp.imageBySessionId(session) != null);
       fromNetwork.retain(session -> s.udp.imageBySessionId(session) != null);
     }
-    outlook = outlook(pressing);
+    urgency = urgency(urgent);
     return fromHost.takeTraffic() + fromNetwork.takeTraffic() + opened;
   }
 
   /** Reconnects to the driver, which closes a client after ten seconds of silence. */
   private void reopen() {
     LOG.warn("event=streams-ended cause=the process was paused; reopening the streams");
-    reception.close();
-    tunnels.retain(session -> false);
-    streams.close();
-    streams = Streams.open(driver.directory(), endpoint.udp(), responses);
+    protocol.close();
+    tlsTunnelAcceptor.retain(session -> false);
+    aeronResources.close();
+    aeronResources = AeronResources.open(driver.directory(), endpoint.udp(), responses);
     fromHost.retain(session -> false);
     fromNetwork.retain(session -> false);
   }
 
-  private PollerIdle.Outlook outlook(boolean pressing) {
-    if (pressing || reception.isOpening()) {
-      return PollerIdle.Outlook.PRESSING;
+  private PollerIdleStrategy.Urgency urgency(boolean urgent) {
+    if (urgent || protocol.hasPendingConnections()) {
+      return PollerIdleStrategy.Urgency.PRESSING;
     }
-    if (others.get() > 0) {
-      return PollerIdle.Outlook.OPEN;
+    if (peersWithoutWakeup.get() > 0) {
+      return PollerIdleStrategy.Urgency.OPEN;
     }
     // The first HELLO of a client that cannot wake this thread waits for a long park.
-    return neighbours.get() > 0 ? PollerIdle.Outlook.WOKEN : PollerIdle.Outlook.NOTHING;
+    return peersWithWakeup.get() > 0
+        ? PollerIdleStrategy.Urgency.WOKEN
+        : PollerIdleStrategy.Urgency.NOTHING;
   }
 
   /** Creates the reply streams to clients on this server's driver. */
-  private final class AeronWays implements Tunnels.Ways {
+  private final class AeronPublicationFactory implements TlsTunnelAcceptor.PublicationFactory {
     @Override
-    public String source(Peer.Origin origin) {
-      Image image = origin.sameHost() ? null : streams.udp.imageBySessionId(origin.session());
+    public String source(ConnectedStreamClient.Origin origin) {
+      Image image =
+          origin.sameHost() ? null : aeronResources.udp.imageBySessionId(origin.session());
       return image == null ? ReplyChannel.IPC : image.sourceIdentity();
     }
 
     @Override
-    public long begin(Peer.Origin origin, String channel, int stream) {
+    public long begin(ConnectedStreamClient.Origin origin, String channel, int stream) {
       try {
-        driver.checkRoom(1);
-        Aeron aeron = streams.client.aeron();
-        long way =
+        driver.checkSpace(1);
+        Aeron aeron = aeronResources.client.aeron();
+        long registrationId =
             switch (channel) {
               case ReplyChannel.IPC -> aeron.asyncAddPublication(channel, stream);
               case ReplyChannel.RESPONSE ->
@@ -328,15 +333,15 @@ public final class ObjectStreamServer implements AutoCloseable {
                       responses.replies(imageId(origin), stream), stream);
               default -> aeron.asyncAddExclusivePublication(channel, stream);
             };
-        Wakeups.wake(Wakeups.Key.ofDriver(driver.directory()));
-        return way;
+        WakeupRegistry.wake(WakeupRegistry.Key.ofDriver(driver.directory()));
+        return registrationId;
       } catch (AeronException e) {
         throw new IllegalStateException(e.getMessage(), e);
       }
     }
 
-    private long imageId(Peer.Origin origin) {
-      Image image = streams.udp.imageBySessionId(origin.session());
+    private long imageId(ConnectedStreamClient.Origin origin) {
+      Image image = aeronResources.udp.imageBySessionId(origin.session());
       if (image == null) {
         throw new IllegalStateException("the client has closed its stream");
       }
@@ -344,40 +349,40 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
 
     @Override
-    public Optional<FrameSink> madeInSharedMemory(long way, int stream) {
+    public Optional<FrameSink> pollIpc(long registrationId, int stream) {
       ConcurrentPublication p;
       try {
-        p = streams.client.aeron().getPublication(way);
+        p = aeronResources.client.aeron().getPublication(registrationId);
       } catch (AeronException e) {
         throw new IllegalStateException(e.getMessage(), e);
       }
       if (p == null) {
         return Optional.empty();
       }
-      Wakeups.Key listener = new Wakeups.Key(driver.directory(), stream);
-      Wakeups.Bell client = Wakeups.bell(listener);
-      int other = client.isHeard() ? 0 : 1;
-      int neighbour = client.isFar() ? 1 : 0;
-      others.addAndGet(other);
-      neighbours.addAndGet(neighbour);
+      WakeupRegistry.Key listener = new WakeupRegistry.Key(driver.directory(), stream);
+      WakeupRegistry.Waker client = WakeupRegistry.waker(listener);
+      int other = client.hasListener() ? 0 : 1;
+      int neighbour = client.isInOtherProcess() ? 1 : 0;
+      peersWithoutWakeup.addAndGet(other);
+      peersWithWakeup.addAndGet(neighbour);
       return Optional.of(
-          new Sender(
+          new IpcFrameSender(
               p,
               client,
               () -> {
-                others.addAndGet(-other);
-                neighbours.addAndGet(-neighbour);
-                if (client.isFar()) {
-                  Wakeups.forget(listener); // a killed client has not removed its entry
+                peersWithoutWakeup.addAndGet(-other);
+                peersWithWakeup.addAndGet(-neighbour);
+                if (client.isInOtherProcess()) {
+                  WakeupRegistry.unregister(listener); // a killed client has not removed its entry
                 }
               }));
     }
 
     @Override
-    public Optional<DatagramSender> madeOverUdp(long way) {
+    public Optional<DatagramSender> pollUdp(long registrationId) {
       ExclusivePublication p;
       try {
-        p = streams.client.aeron().getExclusivePublication(way);
+        p = aeronResources.client.aeron().getExclusivePublication(registrationId);
       } catch (AeronException e) {
         throw new IllegalStateException(e.getMessage(), e);
       }
@@ -389,9 +394,9 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
 
     @Override
-    public void abandon(long way) {
-      if (!streams.haveEnded()) {
-        streams.client.aeron().asyncRemovePublication(way);
+    public void abandon(long registrationId) {
+      if (!aeronResources.isClosed()) {
+        aeronResources.client.aeron().asyncRemovePublication(registrationId);
       }
     }
   }
@@ -401,8 +406,8 @@ public final class ObjectStreamServer implements AutoCloseable {
     if (!running.compareAndSet(true, false)) {
       return;
     }
-    HERE.remove(driver.directory(), this);
-    Wakeups.forget(wakeup);
+    LOCAL_SERVERS.remove(driver.directory(), this);
+    WakeupRegistry.unregister(wakeup);
     idle.wake();
     try {
       poller.join(STOP_MILLIS);
@@ -412,14 +417,14 @@ public final class ObjectStreamServer implements AutoCloseable {
     // A poll that is still running after the time-out must not keep the process from stopping.
     boolean locked = awaitPollingLock();
     try {
-      reception.close();
-      tunnels.retain(session -> false);
+      protocol.close();
+      tlsTunnelAcceptor.retain(session -> false);
     } finally {
       if (locked) {
         polling.unlock();
       }
     }
-    CloseHelper.closeAll(streams, driver);
+    CloseHelper.closeAll(aeronResources, driver);
   }
 
   private boolean awaitPollingLock() {

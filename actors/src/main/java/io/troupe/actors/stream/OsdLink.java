@@ -12,20 +12,20 @@ interface OsdLink {
    *
    * @return false if the link was closed for being idle; the caller must submit to a new link
    */
-  boolean submit(Pending pending);
+  boolean submit(PendingObjectRequest pending);
 
   /** Runs one duty cycle, and returns the amount of work done. */
   long poll(long now);
 
   /** Returns how soon the link must be polled again. */
-  PollerIdle.Outlook outlook();
+  PollerIdleStrategy.Urgency urgency();
 
   boolean hasEnded();
 
   /** Whether the link is connected to the OSD. Thread-safe. */
   boolean isOpen();
 
-  String end();
+  String endReason();
 
   /** Whether the link has ended and a new connection may be attempted. */
   boolean isReplaceable(long now);

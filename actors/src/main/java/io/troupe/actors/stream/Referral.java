@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * The redirect state that a client attaches to a read of replicated data if it can fetch from any
- * member. The master may then reply with a {@link Reference}.
+ * member. The master may then reply with a {@link ReadRedirect}.
  *
  * @param client identifies the client
  * @param about for {@link Step#ASKS}, the {@linkplain #number number} of the OSD on the client's
@@ -44,10 +44,10 @@ public record Referral(Step step, int client, long about) {
   }
 
   /** Decodes a hint; empty for 0, and for steps of a later release. */
-  static Optional<Referral> of(long code, long about) {
+  static Optional<Referral> of(long code, long argument) {
     int step = (int) (code & STEP_MASK) - 1;
     return step < 0 || step >= STEPS.length
         ? Optional.empty()
-        : Optional.of(new Referral(STEPS[step], (int) (code >> STEP_BITS), about));
+        : Optional.of(new Referral(STEPS[step], (int) (code >> STEP_BITS), argument));
   }
 }

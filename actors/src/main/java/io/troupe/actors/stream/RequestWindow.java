@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
  * destination is never written after its request has completed.
  *
  * <p>The caller's timeout applies once in the queue and again after sending, so that a long-queued
- * request does not expire on arrival. The OSD's start deadline is earlier by {@link #answerNanos},
- * or by a quarter of the timeout if that is less. The OSD thus never starts a request that the
- * caller considers failed, and has time to reply. An abandoned request keeps its window space until
- * the OSD replies, since more requests would only lengthen the OSD's queue.
+ * request does not expire on arrival. The OSD's start deadline is earlier by {@link
+ * #requestTimeoutNanos}, or by a quarter of the timeout if that is less. The OSD thus never starts
+ * a request that the caller considers failed, and has time to reply. An abandoned request keeps its
+ * window space until the OSD replies, since more requests would only lengthen the OSD's queue.
  *
- * <p>{@link #answer} never completes a request under the lock, because dependent stages may take
+ * <p>{@link #complete} never completes a request under the lock, because dependent stages may take
  * locks that submitting threads hold.
  */
 final class RequestWindow {
   /** The outcome of a submission. */
-  enum Submitted {
+  enum SubmitResult {
     UNDER_WAY,
     QUEUED,
     /** The queue is full. */
@@ -45,24 +45,24 @@ final class RequestWindow {
    * An OSD rejects expired requests within a second, and has started the others. If it does not
    * reply within this multiple of the request timeout, it has lost the request.
    */
-  private static final int FORGOTTEN = 12;
+  private static final int ABANDONED_TIMEOUT_FACTOR = 12;
 
   /** A timed-out request that still occupies the window. */
-  private record GivenUp(int bytes, long answeredByNanos) {}
+  private record AbandonedRequest(int bytes, long replyDeadlineNanos) {}
 
   private final long connection;
   private final int maxQueued;
-  private final long answerNanos;
-  private final long sendNanos;
+  private final long requestTimeoutNanos;
+  private final long sendTimeoutNanos;
 
   // Guarded by this.
-  private final ClockBound osdClock = new ClockBound();
-  private final Map<Long, Pending> underWay = new HashMap<>();
-  private final Map<Long, GivenUp> givenUp = new HashMap<>();
-  private final Deque<Pending> queued = new ArrayDeque<>();
+  private final RemoteClockBound osdClock = new RemoteClockBound();
+  private final Map<Long, PendingObjectRequest> inFlight = new HashMap<>();
+  private final Map<Long, AbandonedRequest> abandoned = new HashMap<>();
+  private final Deque<PendingObjectRequest> queued = new ArrayDeque<>();
   private @Nullable FrameSink out;
   private long nextCorrelation;
-  private int bytesUnderWay;
+  private int bytesInFlight;
   private int windowBytes;
   private int windowRequests;
   private boolean isFull;
@@ -74,15 +74,15 @@ final class RequestWindow {
   private long usedNanos;
 
   /** Completions that arose under the lock. The thread that releases the lock runs them. */
-  private final List<Runnable> answers = new ArrayList<>();
+  private final List<Runnable> deferredCompletions = new ArrayList<>();
 
-  private volatile boolean hasAnswers;
+  private volatile boolean hasDeferredCompletions;
 
   RequestWindow(long connection, StreamSettings settings, long now) {
     this.connection = connection;
     this.maxQueued = settings.maxQueued();
-    this.answerNanos = settings.requestTimeout().toNanos();
-    this.sendNanos = settings.sendTimeout().toNanos();
+    this.requestTimeoutNanos = settings.requestTimeout().toNanos();
+    this.sendTimeoutNanos = settings.sendTimeout().toNanos();
     this.usedNanos = now;
   }
 
@@ -94,69 +94,69 @@ final class RequestWindow {
       windowRequests = requests;
       sendQueued(now);
     }
-    giveAnswers();
+    runDeferredCompletions();
   }
 
   /** Completes a request on this thread, at once or after it releases the lock. */
-  void answer(Pending p, Result<Transfer> result) {
+  void complete(PendingObjectRequest p, Result<TransferResult> result) {
     if (Thread.holdsLock(this)) {
-      answers.add(() -> p.done().complete(result));
-      hasAnswers = true;
+      deferredCompletions.add(() -> p.done().complete(result));
+      hasDeferredCompletions = true;
     } else {
       p.done().complete(result);
     }
   }
 
-  private void giveAnswers() {
-    if (!hasAnswers || Thread.holdsLock(this)) {
+  private void runDeferredCompletions() {
+    if (!hasDeferredCompletions || Thread.holdsLock(this)) {
       return;
     }
     List<Runnable> all;
     synchronized (this) {
-      all = List.copyOf(answers);
-      answers.clear();
-      hasAnswers = false;
+      all = List.copyOf(deferredCompletions);
+      deferredCompletions.clear();
+      hasDeferredCompletions = false;
     }
     all.forEach(Runnable::run);
   }
 
   /** Records a timestamp of the OSD's clock. */
-  synchronized void heardClock(long shown, long now) {
-    osdClock.heard(shown, now);
+  synchronized void onOsdClock(long osdTime, long now) {
+    osdClock.onTimestamp(osdTime, now);
   }
 
   /** Records the timestamp in the reply to a ping that was sent at the given local time. */
-  synchronized void heardClock(long shown, long asked, long now) {
-    osdClock.answered(shown, asked, now);
+  synchronized void onOsdClock(long osdTime, long sentAt, long now) {
+    osdClock.onReply(osdTime, sentAt, now);
   }
 
-  Submitted submit(Pending p, long now) {
-    Submitted submitted = putIn(p, now);
-    giveAnswers();
-    return submitted;
+  SubmitResult submit(PendingObjectRequest p, long now) {
+    SubmitResult submitResult = enqueue(p, now);
+    runDeferredCompletions();
+    return submitResult;
   }
 
-  private synchronized Submitted putIn(Pending p, long now) {
+  private synchronized SubmitResult enqueue(PendingObjectRequest p, long now) {
     if (retired) {
-      return Submitted.RETIRED;
+      return SubmitResult.RETIRED;
     }
     if (ended) {
-      return Submitted.ENDED;
+      return SubmitResult.ENDED;
     }
     usedNanos = now;
     if (queued.size() >= maxQueued) {
-      return Submitted.REFUSED;
+      return SubmitResult.REFUSED;
     }
-    p.deadlineNanos = now + p.patienceNanos();
+    p.deadlineNanos = now + p.timeoutNanos();
     queued.add(p);
     sendQueued(now);
-    return queued.isEmpty() ? Submitted.UNDER_WAY : Submitted.QUEUED;
+    return queued.isEmpty() ? SubmitResult.UNDER_WAY : SubmitResult.QUEUED;
   }
 
   /** Sends as many queued requests as the window and the stream accept. */
   void pump(long now) {
     sendQueued(now);
-    giveAnswers();
+    runDeferredCompletions();
   }
 
   private synchronized void sendQueued(long now) {
@@ -176,94 +176,99 @@ final class RequestWindow {
   }
 
   /** Sends one request; returns whether the stream may accept another. */
-  private boolean send(FrameSink to, Pending p, long now) {
+  private boolean send(FrameSink to, PendingObjectRequest p, long now) {
     long correlation = nextCorrelation++;
     // Register before sending, since an in-process OSD may reply synchronously.
-    underWay.put(correlation, p);
-    bytesUnderWay += p.bytes();
+    inFlight.put(correlation, p);
+    bytesInFlight += p.bytes();
     long waitsUntil = p.deadlineNanos;
-    p.deadlineNanos = now + p.patienceNanos();
-    long beginBy = p.deadlineNanos - Math.min(answerNanos, p.patienceNanos() / 4);
-    FrameSink.Sent sent;
+    p.deadlineNanos = now + p.timeoutNanos();
+    long startDeadline = p.deadlineNanos - Math.min(requestTimeoutNanos, p.timeoutNanos() / 4);
+    FrameSink.SendResult sendResult;
     try {
-      sent = to.trySend(connection, correlation, osdClock.there(beginBy), p);
+      sendResult = to.trySend(connection, correlation, osdClock.toRemoteTime(startDeadline), p);
     } catch (RuntimeException e) {
       // The caller has closed the memory or confined it to a thread. Only this request fails.
-      if (underWay.remove(correlation) != null) {
-        bytesUnderWay -= p.bytes();
+      if (inFlight.remove(correlation) != null) {
+        bytesInFlight -= p.bytes();
       }
-      answer(
+      complete(
           p,
           Result.failed(Errno.EIO, "the memory of the request cannot be read: " + e.getMessage()));
       return true;
     }
-    switch (sent) {
+    switch (sendResult) {
       case DONE -> isFull = false;
       case FULL -> {
-        takeBack(correlation, p, waitsUntil);
+        requeue(correlation, p, waitsUntil);
         if (!isFull) {
           isFull = true;
           fullSince = now;
         }
       }
       case GONE -> {
-        takeBack(correlation, p, waitsUntil);
+        requeue(correlation, p, waitsUntil);
         broken = true;
       }
     }
-    return sent == FrameSink.Sent.DONE;
+    return sendResult == FrameSink.SendResult.DONE;
   }
 
-  private void takeBack(long correlation, Pending p, long waitsUntil) {
-    underWay.remove(correlation);
-    bytesUnderWay -= p.bytes();
+  private void requeue(long correlation, PendingObjectRequest p, long waitsUntil) {
+    inFlight.remove(correlation);
+    bytesInFlight -= p.bytes();
     p.deadlineNanos = waitsUntil;
     queued.addFirst(p);
   }
 
   /** Sends a control frame. The lock serializes access to the sink. */
-  synchronized FrameSink.Sent trySend(Frame frame) {
-    return out == null || ended ? FrameSink.Sent.GONE : out.trySend(frame, MemorySegment.NULL);
+  synchronized FrameSink.SendResult trySend(FrameHeader frame) {
+    return out == null || ended
+        ? FrameSink.SendResult.GONE
+        : out.trySend(frame, MemorySegment.NULL);
   }
 
-  private boolean fits(Pending p) {
-    return requestsUnderWay() < windowRequests && bytesUnderWay + p.bytes() <= windowBytes;
+  private boolean fits(PendingObjectRequest p) {
+    return requestsInFlight() < windowRequests && bytesInFlight + p.bytes() <= windowBytes;
   }
 
   /** Returns the in-flight request with the given correlation id. */
-  synchronized Optional<Pending> find(long correlation) {
-    return Optional.ofNullable(underWay.get(correlation));
+  synchronized Optional<PendingObjectRequest> find(long correlation) {
+    return Optional.ofNullable(inFlight.get(correlation));
   }
 
   /** Removes a request from the window and sends those that now fit. Empty if it was abandoned. */
-  Optional<Pending> finish(long correlation, long now) {
-    Pending p;
+  Optional<PendingObjectRequest> finish(long correlation, long now) {
+    PendingObjectRequest p;
     synchronized (this) {
-      p = underWay.remove(correlation);
-      GivenUp late = givenUp.remove(correlation);
-      bytesUnderWay -= (p == null ? 0 : p.bytes()) + (late == null ? 0 : late.bytes());
+      p = inFlight.remove(correlation);
+      AbandonedRequest late = abandoned.remove(correlation);
+      bytesInFlight -= (p == null ? 0 : p.bytes()) + (late == null ? 0 : late.bytes());
       sendQueued(now);
     }
-    giveAnswers();
+    runDeferredCompletions();
     return Optional.ofNullable(p);
   }
 
   /** Removes and returns the expired requests. */
-  List<Pending> expire(long now) {
-    List<Pending> late = takeLate(now);
-    giveAnswers();
+  List<PendingObjectRequest> expire(long now) {
+    List<PendingObjectRequest> late = removeExpired(now);
+    runDeferredCompletions();
     return late;
   }
 
-  private synchronized List<Pending> takeLate(long now) {
-    List<Pending> late = new ArrayList<>(0);
-    for (Iterator<Map.Entry<Long, Pending>> i = underWay.entrySet().iterator(); i.hasNext(); ) {
-      Map.Entry<Long, Pending> e = i.next();
-      Pending p = e.getValue();
+  private synchronized List<PendingObjectRequest> removeExpired(long now) {
+    List<PendingObjectRequest> late = new ArrayList<>(0);
+    for (Iterator<Map.Entry<Long, PendingObjectRequest>> i = inFlight.entrySet().iterator();
+        i.hasNext(); ) {
+      Map.Entry<Long, PendingObjectRequest> e = i.next();
+      PendingObjectRequest p = e.getValue();
       if (now - p.deadlineNanos > 0) {
         i.remove();
         late.add(p);
-        givenUp.put(e.getKey(), new GivenUp(p.bytes(), now + FORGOTTEN * answerNanos));
+        abandoned.put(
+            e.getKey(),
+            new AbandonedRequest(p.bytes(), now + ABANDONED_TIMEOUT_FACTOR * requestTimeoutNanos));
       }
     }
     queued.removeIf(p -> now - p.deadlineNanos > 0 && late.add(p));
@@ -286,14 +291,14 @@ final class RequestWindow {
   }
 
   /** Removes and returns all pending requests, and refuses further ones. */
-  synchronized List<Pending> end() {
+  synchronized List<PendingObjectRequest> end() {
     ended = true;
-    List<Pending> all = new ArrayList<>(underWay.values());
+    List<PendingObjectRequest> all = new ArrayList<>(inFlight.values());
     all.addAll(queued);
-    underWay.clear();
-    givenUp.clear();
+    inFlight.clear();
+    abandoned.clear();
     queued.clear();
-    bytesUnderWay = 0;
+    bytesInFlight = 0;
     return all;
   }
 
@@ -303,24 +308,24 @@ final class RequestWindow {
    */
   synchronized boolean isLost(long now) {
     return broken
-        || (isFull && now - fullSince > sendNanos)
-        || givenUp.values().stream().anyMatch(g -> now - g.answeredByNanos() > 0);
+        || (isFull && now - fullSince > sendTimeoutNanos)
+        || abandoned.values().stream().anyMatch(g -> now - g.replyDeadlineNanos() > 0);
   }
 
   /** Whether a request fits into the window but the stream is full. */
-  synchronized boolean isPressing() {
+  synchronized boolean isBackPressured() {
     return isFull;
   }
 
   synchronized boolean isEmpty() {
-    return requestsUnderWay() == 0 && queued.isEmpty();
+    return requestsInFlight() == 0 && queued.isEmpty();
   }
 
-  synchronized int bytesUnderWay() {
-    return bytesUnderWay;
+  synchronized int bytesInFlight() {
+    return bytesInFlight;
   }
 
-  synchronized int requestsUnderWay() {
-    return underWay.size() + givenUp.size();
+  synchronized int requestsInFlight() {
+    return inFlight.size() + abandoned.size();
   }
 }

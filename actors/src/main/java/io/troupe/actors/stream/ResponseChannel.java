@@ -43,6 +43,6 @@ record ResponseChannel(InetSocketAddress control) {
   }
 
   private String controlParameter() {
-    return "|control=" + Addresses.text(control);
+    return "|control=" + UdpAddresses.text(control);
   }
 }

@@ -19,12 +19,12 @@ import org.agrona.concurrent.status.AtomicCounter;
  * batches like a {@link BatchSendEndpoint}. Used within the driver's duty cycle.
  */
 final class ResponseSendEndpoint extends SendChannelEndpoint {
-  private final DriverLoop loop;
+  private final MediaDriverLoop loop;
   private final DatagramSize size;
-  private final ReplyAddresses addresses = new ReplyAddresses();
+  private final ReplyAddressTable addresses = new ReplyAddressTable();
 
   /** One per client, because paths differ in whether they allow segmentation offload. */
-  private final Map<InetSocketAddress, BatchWriter> writers = new HashMap<>();
+  private final Map<InetSocketAddress, DatagramBatchWriter> writers = new HashMap<>();
 
   private int socketSegmentBytes;
 
@@ -33,7 +33,7 @@ final class ResponseSendEndpoint extends SendChannelEndpoint {
       AtomicCounter status,
       MediaDriver.Context context,
       DatagramSize size,
-      DriverLoop loop) {
+      MediaDriverLoop loop) {
     super(channel, status, context);
     this.size = size;
     this.loop = loop;
@@ -53,7 +53,7 @@ final class ResponseSendEndpoint extends SendChannelEndpoint {
       InetSocketAddress from,
       DriverConductorProxy conductor) {
     int stream = message.streamId();
-    if (stream < Frame.FIRST_REPLY_STREAM || message.sessionId() != stream) {
+    if (stream < FrameHeader.FIRST_REPLY_STREAM || message.sessionId() != stream) {
       return;
     }
     if ((message.flags() & StatusMessageFlyweight.SEND_SETUP_FLAG) != 0) {
@@ -84,9 +84,9 @@ final class ResponseSendEndpoint extends SendChannelEndpoint {
 
   @Override
   public int send(ByteBuffer batch, InetSocketAddress client) {
-    BatchWriter writer = writers.get(client);
+    DatagramBatchWriter writer = writers.get(client);
     if (writer == null) {
-      writer = new BatchWriter(new ClientSocket(client), size.bytes(), System::nanoTime);
+      writer = new DatagramBatchWriter(new ClientSocket(client), size.bytes(), System::nanoTime);
       writers.put(client, writer);
     }
     try {
@@ -111,7 +111,7 @@ final class ResponseSendEndpoint extends SendChannelEndpoint {
   }
 
   /** The shared socket, with the segment size of one client. */
-  private final class ClientSocket implements BatchWriter.Socket {
+  private final class ClientSocket implements DatagramBatchWriter.Socket {
     private final InetSocketAddress client;
     private int segmentBytes;
 

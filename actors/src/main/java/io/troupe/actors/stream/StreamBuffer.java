@@ -9,12 +9,12 @@ public final class StreamBuffer implements AutoCloseable {
   static final StreamBuffer EMPTY = new StreamBuffer(MemorySegment.NULL, () -> {});
 
   private final MemorySegment segment;
-  private final Runnable giveBack;
+  private final Runnable release;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  StreamBuffer(MemorySegment segment, Runnable giveBack) {
+  StreamBuffer(MemorySegment segment, Runnable release) {
     this.segment = segment;
-    this.giveBack = giveBack;
+    this.release = release;
   }
 
   public MemorySegment segment() {
@@ -25,7 +25,7 @@ public final class StreamBuffer implements AutoCloseable {
   public void close() {
     // A double release would hand the memory to two requests at once.
     if (closed.compareAndSet(false, true)) {
-      giveBack.run();
+      release.run();
     }
   }
 }

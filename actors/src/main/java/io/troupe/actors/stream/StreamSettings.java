@@ -1,7 +1,7 @@
 package io.troupe.actors.stream;
 
 import com.typesafe.config.Config;
-import io.troupe.actors.security.Security;
+import io.troupe.actors.security.TlsContext;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -15,7 +15,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param windowRequests the number of requests that a client may have in flight to one OSD
  * @param maxQueued how many requests may wait for the window; further ones fail with EBUSY
  * @param requestTimeout the time that an OSD has to finish a started request
- * @param silence a peer that sends nothing for this long is considered dead
+ * @param silenceTimeout a peer that sends nothing for this long is considered dead
  * @param connectTimeout requests to an OSD that was not reached within this time fail
  * @param sendTimeout a peer that accepts nothing for this long is considered dead
  * @param keepIdle a connection is closed after this idle time, since each has up to 96 MiB of
@@ -23,7 +23,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param maxPeers the maximum number of clients of an OSD
  * @param memoryBytes an OSD's payload memory for all its clients
  * @param mtuBytes the size of datagrams to other hosts
- * @param security secures streams between hosts; shared memory is then restricted to its owner
+ * @param tlsContext secures streams between hosts; shared memory is then restricted to its owner
  */
 public record StreamSettings(
     Path directory,
@@ -31,14 +31,14 @@ public record StreamSettings(
     int windowRequests,
     int maxQueued,
     Duration requestTimeout,
-    Duration silence,
+    Duration silenceTimeout,
     Duration connectTimeout,
     Duration sendTimeout,
     Duration keepIdle,
     int maxPeers,
     long memoryBytes,
     int mtuBytes,
-    Security security) {
+    TlsContext tlsContext) {
   /**
    * Below the publication window, half of a 16 MiB term, so that a full request window fits into
    * it.
@@ -71,7 +71,7 @@ public record StreamSettings(
     positive("max-queued", maxQueued);
     positive("max-peers", maxPeers);
     positive("request-timeout", requestTimeout.toMillis());
-    positive("silence", silence.toMillis());
+    positive("silence", silenceTimeout.toMillis());
     positive("connect-timeout", connectTimeout.toMillis());
     positive("send-timeout", sendTimeout.toMillis());
     positive("keep-idle", keepIdle.toMillis());
@@ -88,21 +88,21 @@ public record StreamSettings(
   }
 
   Duration pingInterval() {
-    return silence.dividedBy(3);
+    return silenceTimeout.dividedBy(3);
   }
 
   /** Returns the settings of an ActorSystem's process. */
   public static StreamSettings of(ActorSystem<?> system) {
-    return of(system.settings().config().getConfig("troupe.stream"), Security.of(system));
+    return of(system.settings().config().getConfig("troupe.stream"), TlsContext.of(system));
   }
 
   /** Reads {@code troupe.stream}, for streams without TLS. */
   public static StreamSettings of(Config c) {
-    return of(c, Security.NONE);
+    return of(c, TlsContext.NONE);
   }
 
   /** Reads {@code troupe.stream}. */
-  public static StreamSettings of(Config c, Security security) {
+  public static StreamSettings of(Config c, TlsContext tlsContext) {
     return new StreamSettings(
         Path.of(c.getString("directory")),
         Math.toIntExact(c.getBytes("window")),
@@ -116,6 +116,6 @@ public record StreamSettings(
         c.getInt("max-peers"),
         c.getBytes("memory"),
         Math.toIntExact(c.getBytes("mtu")),
-        security);
+        tlsContext);
   }
 }

@@ -47,11 +47,11 @@ public final class Tail {
 
   /** A range of byte offsets in the file. */
   private record Range(long begin, long end) {
-    boolean meets(Range other) {
+    boolean touches(Range other) {
       return begin <= other.end && other.begin <= end;
     }
 
-    Range and(Range other) {
+    Range union(Range other) {
       return new Range(Math.min(begin, other.begin), Math.max(end, other.end));
     }
 
@@ -63,15 +63,15 @@ public final class Tail {
   /**
    * The range assigned to a writer's last append.
    *
-   * @param promised whether the client was given the range and has not written it yet
+   * @param unwritten whether the client was given the range and has not written it yet
    */
-  private record Taken(int number, Range range, boolean promised) {
+  private record Reservation(int number, Range range, boolean unwritten) {
     /**
      * Whether a retry, or a longer append after a failed one, can reuse this offset.
      *
      * @param end the known end of the file
      */
-    boolean hasRoom(ObjectRequest.Append a, long end) {
+    boolean canReuse(ObjectRequest.Append a, long end) {
       return number == a.number()
           && (range.begin() + a.lengthBytes() <= range.end() || range.end() == end);
     }
@@ -86,17 +86,17 @@ public final class Tail {
   private long end;
 
   /** The highest object whose existing data has been examined. */
-  private long lookedAt = -1;
+  private long lastScannedObject = -1;
 
   /** The ranges assigned to appends, newest last. */
-  private final Deque<Range> taken = new ArrayDeque<>(1);
+  private final Deque<Range> assignedRanges = new ArrayDeque<>(1);
 
-  private final Map<Long, Taken> last =
+  private final Map<Long, Reservation> lastByWriter =
       new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<Long, Taken> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<Long, Reservation> eldest) {
           return size() > MAX_WRITERS;
         }
       };
@@ -121,8 +121,8 @@ public final class Tail {
    */
   public boolean isPromised(long object, int offset, int length) {
     long begin = object * objectSizeBytes + offset;
-    return last.values().stream()
-        .anyMatch(t -> t.promised() && t.range().overlaps(begin, begin + length));
+    return lastByWriter.values().stream()
+        .anyMatch(t -> t.unwritten() && t.range().overlaps(begin, begin + length));
   }
 
   /**
@@ -150,7 +150,7 @@ public final class Tail {
     return new Places(
         end,
         objectSizeBytes,
-        last.entrySet().stream()
+        lastByWriter.entrySet().stream()
             .map(
                 e ->
                     new Given(
@@ -158,7 +158,7 @@ public final class Tail {
                         e.getValue().number(),
                         e.getValue().range().begin(),
                         e.getValue().range().end(),
-                        e.getValue().promised()))
+                        e.getValue().unwritten()))
             .toList());
   }
 
@@ -168,8 +168,8 @@ public final class Tail {
     objectSizeBytes = Math.max(objectSizeBytes, before.objectSizeBytes());
     for (Given g : before.given()) {
       Range range = new Range(g.begin(), g.end());
-      last.put(g.writer(), new Taken(g.number(), range, g.promised()));
-      take(range);
+      lastByWriter.put(g.writer(), new Reservation(g.number(), range, g.promised()));
+      markAssigned(range);
     }
   }
 
@@ -186,40 +186,40 @@ public final class Tail {
     int size = a.objectSizeBytes();
     objectSizeBytes = size;
     long wanted = request.object() * size + request.offsetInObject();
-    if (request.object() > lookedAt) {
-      look(request, wanted, object);
+    if (request.object() > lastScannedObject) {
+      scanObject(request, wanted, object);
     }
     long known = ObjectPosition.offset(end, size);
     long place =
         a.before() == 0
-            ? placeOf(a, wanted, known)
+            ? offsetFor(a, wanted, known)
             : isFree(request, a, wanted, known, object) ? wanted : Math.max(known, wanted + 1);
     if (place == wanted) {
       object.write();
     }
     if (place == wanted || (a.before() == 0 && place / size == request.object())) {
       Range range = new Range(place - a.before(), place - a.before() + a.lengthBytes());
-      last.put(a.writer(), new Taken(a.number(), range, place != wanted));
-      take(range);
+      lastByWriter.put(a.writer(), new Reservation(a.number(), range, place != wanted));
+      markAssigned(range);
       end = ObjectPosition.ofOffset(Math.max(known, range.end()), size);
     }
     return ObjectPosition.ofOffset(place, size);
   }
 
-  private <E extends Exception> void look(ObjectRequest request, long wanted, Target<E> object)
-      throws E {
+  private <E extends Exception> void scanObject(
+      ObjectRequest request, long wanted, Target<E> object) throws E {
     int from = request.offsetInObject();
     int contentEnd = object.contentEnd(from);
     if (contentEnd > from) {
-      take(new Range(wanted, wanted + contentEnd - from));
+      markAssigned(new Range(wanted, wanted + contentEnd - from));
     }
     end = Math.max(end, ObjectPosition.of(request.object(), contentEnd));
-    lookedAt = request.object();
+    lastScannedObject = request.object();
   }
 
-  private long placeOf(ObjectRequest.Append a, long wanted, long known) {
-    Taken mine = last.get(a.writer());
-    return mine != null && mine.hasRoom(a, known) ? mine.range().begin() : Math.max(known, wanted);
+  private long offsetFor(ObjectRequest.Append a, long wanted, long known) {
+    Reservation mine = lastByWriter.get(a.writer());
+    return mine != null && mine.canReuse(a, known) ? mine.range().begin() : Math.max(known, wanted);
   }
 
   /**
@@ -230,24 +230,24 @@ public final class Tail {
       ObjectRequest request, ObjectRequest.Append a, long wanted, long known, Target<E> object)
       throws E {
     int length = request.lengthBytes();
-    Taken mine = last.get(a.writer());
-    return (mine != null && mine.hasRoom(a, known) && mine.range().begin() + a.before() == wanted)
-        || (taken.stream().noneMatch(r -> r.overlaps(wanted, wanted + length))
+    Reservation mine = lastByWriter.get(a.writer());
+    return (mine != null && mine.canReuse(a, known) && mine.range().begin() + a.before() == wanted)
+        || (assignedRanges.stream().noneMatch(r -> r.overlaps(wanted, wanted + length))
             // Data may predate this state, if the OSD of the first part has forgotten the end of
             // the file.
             && !object.hasContent(request.offsetInObject(), length));
   }
 
-  private void take(Range range) {
-    Range newest = taken.peekLast();
-    if (newest != null && newest.meets(range)) {
-      taken.removeLast();
-      taken.addLast(newest.and(range));
+  private void markAssigned(Range range) {
+    Range newest = assignedRanges.peekLast();
+    if (newest != null && newest.touches(range)) {
+      assignedRanges.removeLast();
+      assignedRanges.addLast(newest.union(range));
       return;
     }
-    taken.addLast(range);
-    if (taken.size() > MAX_RANGES) {
-      taken.removeFirst();
+    assignedRanges.addLast(range);
+    if (assignedRanges.size() > MAX_RANGES) {
+      assignedRanges.removeFirst();
     }
   }
 }

@@ -39,20 +39,20 @@ public record Attempt(
   /** Creates an attempt without a requester. */
   public Attempt(
       OperationId operation,
-      boolean again,
+      boolean isRetry,
       long incarnation,
-      long untilMicros,
+      long deadlineMicros,
       Optional<MetadataDurability> durability,
       long holder,
-      boolean alone) {
+      boolean exclusive) {
     this(
         operation,
-        again,
+        isRetry,
         incarnation,
-        untilMicros,
+        deadlineMicros,
         durability,
         holder,
-        alone,
+        exclusive,
         Optional.empty(),
         List.of());
   }
@@ -77,15 +77,15 @@ public record Attempt(
   /** Creates an attempt of a client without delegations. */
   public Attempt(
       OperationId operation,
-      boolean again,
+      boolean isRetry,
       long incarnation,
-      long untilMicros,
+      long deadlineMicros,
       Optional<MetadataDurability> durability) {
-    this(operation, again, incarnation, untilMicros, durability, 0, false);
+    this(operation, isRetry, incarnation, deadlineMicros, durability, 0, false);
   }
 
   /** Returns a copy for a delegation holder. */
-  public Attempt heldBy(long by, boolean wantsAlone) {
+  public Attempt heldBy(long by, boolean wantsExclusive) {
     return new Attempt(
         operation,
         again,
@@ -93,19 +93,19 @@ public record Attempt(
         untilMicros,
         durability,
         by,
-        wantsAlone,
+        wantsExclusive,
         requester,
         sightings);
   }
 
   /** Creates an attempt without a durability. */
-  public Attempt(OperationId operation, boolean again, long incarnation, long untilMicros) {
-    this(operation, again, incarnation, untilMicros, Optional.empty());
+  public Attempt(OperationId operation, boolean isRetry, long incarnation, long deadlineMicros) {
+    this(operation, isRetry, incarnation, deadlineMicros, Optional.empty());
   }
 
   /** Creates an attempt without any optional field. */
-  public Attempt(OperationId operation, boolean again) {
-    this(operation, again, 0, 0);
+  public Attempt(OperationId operation, boolean isRetry) {
+    this(operation, isRetry, 0, 0);
   }
 
   /** Whether the deadline has passed. */

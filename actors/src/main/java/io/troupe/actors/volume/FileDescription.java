@@ -25,15 +25,15 @@ public record FileDescription(
   public FileDescription(
       Attributes attributes,
       Optional<XLocSet> xlocs,
-      Optional<PendingCut> pendingCut,
+      Optional<PendingCut> pendingTruncate,
       int newFileReplicas) {
-    this(attributes, xlocs, pendingCut, newFileReplicas, false);
+    this(attributes, xlocs, pendingTruncate, newFileReplicas, false);
   }
 
   /** Describes a non-directory, or a directory that uses the volume's replica count. */
   public FileDescription(
-      Attributes attributes, Optional<XLocSet> xlocs, Optional<PendingCut> pendingCut) {
-    this(attributes, xlocs, pendingCut, 0);
+      Attributes attributes, Optional<XLocSet> xlocs, Optional<PendingCut> pendingTruncate) {
+    this(attributes, xlocs, pendingTruncate, 0);
   }
 
   public FileDescription withNoOtherOpener(boolean hasNone) {

@@ -14,12 +14,12 @@ public enum MetadataDurability {
    */
   INTERVAL;
 
-  private static final Duration SHORTEST = Duration.ofMillis(10);
+  private static final Duration MIN_INTERVAL = Duration.ofMillis(10);
 
   /**
    * Ensures that a partition creates fewer files per interval than the inode numbers that it skips.
    */
-  private static final Duration LONGEST = Duration.ofMinutes(1);
+  private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
 
   /**
    * Reads {@code troupe.mrc.durability} for volumes without a setting of their own, which release
@@ -29,15 +29,15 @@ public enum MetadataDurability {
    * @throws IllegalArgumentException for anything but "auto", "always" and "interval"
    */
   public static MetadataDurability of(Config mrc) {
-    return wanted(mrc).orElse(ALWAYS);
+    return configured(mrc).orElse(ALWAYS);
   }
 
   /** Reads {@code troupe.mrc.durability} for a new volume. */
   public static MetadataDurability ofNew(Config mrc) {
-    return wanted(mrc).orElse(INTERVAL);
+    return configured(mrc).orElse(INTERVAL);
   }
 
-  private static Optional<MetadataDurability> wanted(Config mrc) {
+  private static Optional<MetadataDurability> configured(Config mrc) {
     String text = mrc.getString("durability");
     return switch (text) {
       case "auto" -> Optional.empty();
@@ -57,10 +57,10 @@ public enum MetadataDurability {
    */
   public static Duration syncInterval(Config mrc) {
     Duration interval = mrc.getDuration("sync-interval");
-    if (interval.compareTo(SHORTEST) < 0 || interval.compareTo(LONGEST) > 0) {
+    if (interval.compareTo(MIN_INTERVAL) < 0 || interval.compareTo(MAX_INTERVAL) > 0) {
       throw new IllegalArgumentException(
           "troupe.mrc.sync-interval must be %d ms to %d ms, not %d ms"
-              .formatted(SHORTEST.toMillis(), LONGEST.toMillis(), interval.toMillis()));
+              .formatted(MIN_INTERVAL.toMillis(), MAX_INTERVAL.toMillis(), interval.toMillis()));
     }
     return interval;
   }

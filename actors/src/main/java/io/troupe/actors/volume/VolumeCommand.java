@@ -346,12 +346,12 @@ public sealed interface VolumeCommand {
         long holder,
         long number,
         ActorRef<SessionEvent> session,
-        int most,
-        List<Long> heard,
+        int maxDelegations,
+        List<Long> acknowledged,
         List<Long> done,
-        boolean handsOver,
+        boolean isFlushing,
         ActorRef<Result<Term>> replyTo) {
-      this(holder, number, session, most, heard, done, handsOver, replyTo, 0);
+      this(holder, number, session, maxDelegations, acknowledged, done, isFlushing, replyTo, 0);
     }
   }
 
@@ -620,9 +620,9 @@ public sealed interface VolumeCommand {
         ActorRef<SessionEvent> session,
         long number,
         List<Lock> held,
-        List<LockWish> wishes,
+        List<LockWish> requests,
         ActorRef<Result<LocksTold>> replyTo) {
-      this(inode, incarnation, session, number, held, wishes, replyTo, 0);
+      this(inode, incarnation, session, number, held, requests, replyTo, 0);
     }
 
     public TellLocks {
@@ -768,7 +768,7 @@ public sealed interface VolumeCommand {
         FileTime mtime,
         boolean clearPrivileges,
         ActorRef<Result<Attributes>> replyTo,
-        boolean handsBack) {
+        boolean forRecall) {
       this(
           inode,
           truncateEpoch,
@@ -776,7 +776,7 @@ public sealed interface VolumeCommand {
           mtime,
           clearPrivileges,
           replyTo,
-          handsBack,
+          forRecall,
           Optional.empty(),
           Optional.empty(),
           0);
@@ -925,8 +925,8 @@ public sealed interface VolumeCommand {
       @Added long holder)
       implements Across {
     public Conclude(
-        TransactionId transaction, long ticket, boolean carryOut, ActorRef<Result<Done>> replyTo) {
-      this(transaction, ticket, carryOut, replyTo, 0);
+        TransactionId transaction, long ticket, boolean commit, ActorRef<Result<Done>> replyTo) {
+      this(transaction, ticket, commit, replyTo, 0);
     }
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.security.Bearer;
+import io.troupe.actors.security.CertificateSubject;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.UUID;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class GrantTest {
   @Property
-  void goesThroughTheNameOfACertificate(
+  void roundTripsThroughCertificateSubject(
       @ForAll String label, @ForAll long root, @ForAll boolean writes) {
     String text = new String(label.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
     Grant grant =
@@ -27,9 +27,12 @@ final class GrantTest {
             Optional.of(new Grant.Place(new VolumeId(new UUID(1, 2)), root, text)),
             Optional.of(new Grant.Users(IdMap.parse("1000=2001,5-9"), IdMap.WITHOUT_ROOT)),
             !writes);
-    Bearer bearer = Bearer.guest("laptop", grant);
+    CertificateSubject certificateSubject = CertificateSubject.newUntrustedClient("laptop", grant);
 
-    assertThat(Bearer.of(new X500Principal(bearer.subject()).getName())).contains(bearer);
+    assertThat(
+            CertificateSubject.of(
+                new X500Principal(certificateSubject.distinguishedName()).getName()))
+        .contains(certificateSubject);
   }
 
   @Test
@@ -45,7 +48,7 @@ final class GrantTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "alice", "9-5", "1=", "-1", "4294967295", "1-10=4294967290", "1,,2"})
-  void refusesWhatIsNoMap(String text) {
+  void rejectsMalformedIdMap(String text) {
     assertThatIllegalArgumentException().isThrownBy(() -> IdMap.parse(text));
   }
 }

@@ -3,7 +3,7 @@ package io.troupe.actors.carry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.ask.Asks;
+import io.troupe.actors.ask.InlineAskPattern;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -35,9 +35,9 @@ class CarriedExecutorTest {
                   """)
               .withFallback(ConfigFactory.load()));
 
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private record Where(ActorRef<String> replyTo) {}
+  private record GetThreadName(ActorRef<String> replyTo) {}
 
   @AfterEach
   void stop() {
@@ -45,15 +45,15 @@ class CarriedExecutorTest {
   }
 
   @Test
-  void actorsAnswerOnTheThreadThatAsks() throws Exception {
+  void actorsRunOnCallingThread() throws Exception {
     for (String dispatcher : new String[] {"all", "actors"}) {
-      ActorRef<Where> last = spawn(whereItRuns(), dispatcher);
-      ActorRef<Where> first = spawn(passingOn(last), dispatcher);
+      ActorRef<GetThreadName> last = spawn(threadNameReporter(), dispatcher);
+      ActorRef<GetThreadName> first = spawn(forwarder(last), dispatcher);
 
       // An actor that is not idle yet keeps running on its previous thread.
       String where = "";
       for (int i = 0; !where.equals("carrying") && i < 1_000; i++) {
-        where = askedWhileCarrying(first);
+        where = askInline(first);
       }
       assertThat(where).isEqualTo("carrying");
       for (int i = 0; where.equals("carrying") && i < 1_000; i++) {
@@ -64,35 +64,35 @@ class CarriedExecutorTest {
   }
 
   @Test
-  void otherTasksAreCarriedUnlessToldOtherwise() throws Exception {
-    assertThat(whereATaskRuns("all")).isEqualTo("carrying");
-    assertThat(whereATaskRuns("actors")).contains("actors");
+  void plainTasksRunInlineUnlessActorsOnly() throws Exception {
+    assertThat(threadOfTask("all")).isEqualTo("carrying");
+    assertThat(threadOfTask("actors")).contains("actors");
   }
 
   @Test
   void aPollerLeavesTheActorsOfADiskDispatcherToTheirPool() throws Exception {
-    ActorRef<Where> routing = spawn(whereItRuns(), "all");
-    ActorRef<Where> disk = spawn(whereItRuns(), "actors");
+    ActorRef<GetThreadName> routing = spawn(threadNameReporter(), "all");
+    ActorRef<GetThreadName> disk = spawn(threadNameReporter(), "actors");
 
     String where = "";
     for (int i = 0; !where.equals("poller") && i < 1_000; i++) {
-      where = askedByAPoller(routing);
+      where = askFromPoller(routing);
     }
 
     assertThat(where).isEqualTo("poller");
     for (int i = 0; i < 100; i++) {
-      assertThat(askedByAPoller(disk)).contains("actors");
+      assertThat(askFromPoller(disk)).contains("actors");
     }
   }
 
   @Test
   void onlyAThreadOfTheDiskPoolKeepsAReadUntilItsActorIsIdle() throws Exception {
-    ActorRef<Where> reader =
+    ActorRef<GetThreadName> reader =
         spawn(
             Behaviors.receiveMessage(
-                where -> {
-                  CarryingThread.readLast(
-                      () -> where.replyTo().tell(Thread.currentThread().getName()),
+                getThreadName -> {
+                  CallerRunsThread.readInlineOrInPool(
+                      () -> getThreadName.replyTo().tell(Thread.currentThread().getName()),
                       read -> new Thread(read, "another").start());
                   return Behaviors.same();
                 }),
@@ -104,19 +104,19 @@ class CarriedExecutorTest {
     }
     assertThat(where).contains("actors");
     for (int i = 0; i < 100; i++) {
-      assertThat(askedWhileCarrying(reader)).isNotEqualTo("carrying");
+      assertThat(askInline(reader)).isNotEqualTo("carrying");
     }
   }
 
   @Test
   void anActorThatWaitsForADiskDoesNotHoldBackActorsOfOtherDispatchers() throws Exception {
-    ActorRef<Where> other = spawn(whereItRuns(), "all");
+    ActorRef<GetThreadName> other = spawn(threadNameReporter(), "all");
     CompletableFuture<Void> disk = new CompletableFuture<>();
-    ActorRef<Where> hanging =
+    ActorRef<GetThreadName> hanging =
         kit.spawn(
             Behaviors.receiveMessage(
-                where -> {
-                  other.tell(where);
+                getThreadName -> {
+                  other.tell(getThreadName);
                   disk.get(30, TimeUnit.SECONDS);
                   return Behaviors.same();
                 }),
@@ -129,64 +129,67 @@ class CarriedExecutorTest {
     }
   }
 
-  private String askedByAPoller(ActorRef<Where> actor) throws Exception {
+  private String askFromPoller(ActorRef<GetThreadName> actor) throws Exception {
     CompletableFuture<String> answer = new CompletableFuture<>();
     Runnable ask =
         () -> {
           var unused = asked(actor).thenAccept(answer::complete);
         };
-    CarryingThread.forPoller(() -> CarryingThread.carryIfPossible(ask), "poller").start();
+    CallerRunsThread.forPoller(() -> CallerRunsThread.runInlineIfPossible(ask), "poller").start();
     return answer.get(10, TimeUnit.SECONDS);
   }
 
-  private static Behavior<Where> whereItRuns() {
+  private static Behavior<GetThreadName> threadNameReporter() {
     return Behaviors.receiveMessage(
-        where -> {
-          where.replyTo().tell(Thread.currentThread().getName());
+        getThreadName -> {
+          getThreadName.replyTo().tell(Thread.currentThread().getName());
           return Behaviors.same();
         });
   }
 
-  private static Behavior<Where> passingOn(ActorRef<Where> next) {
+  private static Behavior<GetThreadName> forwarder(ActorRef<GetThreadName> next) {
     return Behaviors.receiveMessage(
-        where -> {
-          next.tell(where);
+        getThreadName -> {
+          next.tell(getThreadName);
           return Behaviors.same();
         });
   }
 
-  private ActorRef<Where> spawn(Behavior<Where> behavior, String dispatcher) throws Exception {
-    ActorRef<Where> ref = kit.spawn(behavior, DispatcherSelector.fromConfig(dispatcher));
+  private ActorRef<GetThreadName> spawn(Behavior<GetThreadName> behavior, String dispatcher)
+      throws Exception {
+    ActorRef<GetThreadName> ref = kit.spawn(behavior, DispatcherSelector.fromConfig(dispatcher));
     asked(ref).get(10, TimeUnit.SECONDS);
     return ref;
   }
 
-  private CompletableFuture<String> asked(ActorRef<Where> actor) {
-    return Asks.ask(actor, Where::new, LIMIT, kit.system());
+  private CompletableFuture<String> asked(ActorRef<GetThreadName> actor) {
+    return InlineAskPattern.ask(actor, GetThreadName::new, TIMEOUT, kit.system());
   }
 
-  private String askedWhileCarrying(ActorRef<Where> actor) throws Exception {
-    return carried(
+  private String askInline(ActorRef<GetThreadName> actor) throws Exception {
+    return runInline(
         answer -> {
           var unused = asked(actor).thenAccept(answer::complete);
         });
   }
 
-  private String whereATaskRuns(String dispatcher) throws Exception {
+  private String threadOfTask(String dispatcher) throws Exception {
     var executor = kit.system().dispatchers().lookup(DispatcherSelector.fromConfig(dispatcher));
-    return carried(
+    return runInline(
         answer -> executor.execute(() -> answer.complete(Thread.currentThread().getName())));
   }
 
-  private interface Begin {
+  private interface AsyncAction {
     void begin(CompletableFuture<String> answer);
   }
 
-  private static String carried(Begin begin) throws Exception {
+  private static String runInline(AsyncAction asyncAction) throws Exception {
     var answer = new CompletableFuture<String>();
     var thread =
-        new CarryingThread(
-            () -> ((CarryingThread) Thread.currentThread()).carry(() -> begin.begin(answer)),
+        new CallerRunsThread(
+            () ->
+                ((CallerRunsThread) Thread.currentThread())
+                    .runInline(() -> asyncAction.begin(answer)),
             "carrying");
     thread.setDaemon(true);
     thread.start();

@@ -2,7 +2,7 @@ package io.troupe.actors.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.locks.LockTable.Answer;
+import io.troupe.actors.locks.LockTable.LockResult;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,11 +34,11 @@ class LockTableTest {
   }
 
   /** A reference model that stores the owners and lock types of each byte. */
-  private static final class Model {
+  private static final class PerByteLockModel {
     final List<Map<LockOwner, Boolean>> bytes = new ArrayList<>();
     final Map<String, Lock> waiting = new HashMap<>();
 
-    Model() {
+    PerByteLockModel() {
       for (int i = 0; i < BYTES; i++) {
         bytes.add(new HashMap<>());
       }
@@ -87,9 +87,9 @@ class LockTableTest {
   }
 
   @Property(tries = 2_000)
-  void eachByteIsLockedAsByteByByte(@ForAll long seed) {
+  void matchesPerByteModel(@ForAll long seed) {
     Random random = new Random(seed);
-    Model model = new Model();
+    PerByteLockModel model = new PerByteLockModel();
     granted.clear();
     LockTable<String> locks = new LockTable<>(granted::add);
     for (int step = 0; step < 60; step++) {
@@ -99,18 +99,18 @@ class LockTableTest {
       switch (random.nextInt(5)) {
         case 0, 1 -> {
           boolean free = model.isFree(l);
-          assertThat(locks.set(7, l)).isEqualTo(free ? Answer.GRANTED : Answer.HELD);
+          assertThat(locks.set(7, l)).isEqualTo(free ? LockResult.GRANTED : LockResult.HELD);
           if (free) {
             model.put(l);
           }
         }
         case 2 -> {
           boolean free = model.isFree(l);
-          Answer answer = locks.await(7, l, "w" + step);
-          assertThat(answer == Answer.GRANTED).isEqualTo(free);
+          LockResult lockResult = locks.await(7, l, "w" + step);
+          assertThat(lockResult == LockResult.GRANTED).isEqualTo(free);
           if (free) {
             model.put(l);
-          } else if (answer == Answer.WAITS) {
+          } else if (lockResult == LockResult.WAITS) {
             model.waiting.put("w" + step, l);
           }
         }
@@ -119,7 +119,7 @@ class LockTableTest {
           model.unlock(l.owner(), start, end);
         }
         default -> {
-          locks.closed(7, l.handle());
+          locks.releaseHandle(7, l.handle());
           model.unlock(l.owner(), 0, BYTES - 1);
         }
       }
@@ -144,7 +144,7 @@ class LockTableTest {
             assertThat(f.end()).as("as if set at once").isEqualTo(model.endOf(f));
           });
     }
-    assertThat(locks.giveUp(w -> true)).hasSize(model.waiting.size());
+    assertThat(locks.removeWaiters(w -> true)).hasSize(model.waiting.size());
     for (long owner = 1; owner <= OWNERS; owner++) {
       locks.unlock(7, name(owner), 0, Long.MAX_VALUE);
     }
@@ -152,19 +152,19 @@ class LockTableTest {
   }
 
   @Test
-  void whoWaitsGetsTheLockInTurn() {
-    assertThat(table.await(1, whole(1, true), "a")).isEqualTo(Answer.GRANTED);
-    assertThat(table.await(1, whole(2, true), "b")).isEqualTo(Answer.WAITS);
-    assertThat(table.await(1, whole(3, true), "c")).isEqualTo(Answer.WAITS);
+  void grantsWaitersInOrder() {
+    assertThat(table.await(1, whole(1, true), "a")).isEqualTo(LockResult.GRANTED);
+    assertThat(table.await(1, whole(2, true), "b")).isEqualTo(LockResult.WAITS);
+    assertThat(table.await(1, whole(3, true), "c")).isEqualTo(LockResult.WAITS);
 
     table.unlock(1, name(1), 0, Long.MAX_VALUE);
     assertThat(granted).containsExactly("b");
-    table.closed(1, 20);
+    table.releaseHandle(1, 20);
     assertThat(granted).containsExactly("b", "c");
   }
 
   @Test
-  void lessOfALockMakesWay() {
+  void downgradeUnblocksWaiter() {
     table.set(1, whole(1, true));
     table.await(1, whole(2, false), "b");
 
@@ -174,39 +174,39 @@ class LockTableTest {
   }
 
   @Test
-  void ownersThatWaitForEachOtherAreToldSo() {
+  void detectsDeadlock() {
     table.set(1, whole(1, true));
     table.set(2, whole(2, true));
     table.set(3, whole(3, true));
-    assertThat(table.await(2, whole(1, true), "1 for 2")).isEqualTo(Answer.WAITS);
-    assertThat(table.await(3, whole(2, true), "2 for 3")).isEqualTo(Answer.WAITS);
+    assertThat(table.await(2, whole(1, true), "1 for 2")).isEqualTo(LockResult.WAITS);
+    assertThat(table.await(3, whole(2, true), "2 for 3")).isEqualTo(LockResult.WAITS);
 
-    assertThat(table.await(1, whole(3, true), "3 for 1")).isEqualTo(Answer.DEADLOCK);
-    assertThat(table.giveUp("2 for 3"::equals)).hasSize(1);
-    assertThat(table.await(1, whole(3, true), "3 for 1")).isEqualTo(Answer.WAITS);
+    assertThat(table.await(1, whole(3, true), "3 for 1")).isEqualTo(LockResult.DEADLOCK);
+    assertThat(table.removeWaiters("2 for 3"::equals)).hasSize(1);
+    assertThat(table.await(1, whole(3, true), "3 for 1")).isEqualTo(LockResult.WAITS);
   }
 
   @Test
-  void noMoreWaitThanThereIsRoomFor() {
+  void limitsNumberOfWaiters() {
     table.set(1, whole(1, true));
     for (int i = 0; i < LockTable.MAX_WAITING; i++) {
-      assertThat(table.await(1, whole(2, false), "w" + i)).isEqualTo(Answer.WAITS);
+      assertThat(table.await(1, whole(2, false), "w" + i)).isEqualTo(LockResult.WAITS);
     }
 
-    assertThat(table.await(1, whole(3, false), "one more")).isEqualTo(Answer.FULL);
+    assertThat(table.await(1, whole(3, false), "one more")).isEqualTo(LockResult.FULL);
     table.unlock(1, name(1), 0, Long.MAX_VALUE);
     assertThat(granted).hasSize(LockTable.MAX_WAITING);
-    assertThat(table.await(1, whole(2, true), "x")).isEqualTo(Answer.GRANTED);
+    assertThat(table.await(1, whole(2, true), "x")).isEqualTo(LockResult.GRANTED);
   }
 
   /** The reply that grants a downgrade may be lost, and the owner may cancel the request. */
   @Test
-  void aStrongerLockStaysUntilItsOwnerKnowsOfTheWeakerOne() {
+  void exclusiveLockStaysUntilDowngradeIsConfirmed() {
     LockTable<String> locks = new LockTable<>(granted::add, false);
-    assertThat(locks.set(1, lock(1, true, 0, 9))).isEqualTo(Answer.GRANTED);
-    assertThat(locks.await(1, lock(2, false, 0, 4), "other")).isEqualTo(Answer.WAITS);
+    assertThat(locks.set(1, lock(1, true, 0, 9))).isEqualTo(LockResult.GRANTED);
+    assertThat(locks.await(1, lock(2, false, 0, 4), "other")).isEqualTo(LockResult.WAITS);
 
-    assertThat(locks.set(1, lock(1, false, 0, 4))).isEqualTo(Answer.GRANTED);
+    assertThat(locks.set(1, lock(1, false, 0, 4))).isEqualTo(LockResult.GRANTED);
     locks.grant(1);
     assertThat(granted).isEmpty();
 
@@ -217,7 +217,7 @@ class LockTableTest {
 
   @Test
   void aReportedLockOutlastsAnOverlappingOne() {
-    assertThat(table.set(1, lock(1, true, 3, 5))).isEqualTo(Answer.GRANTED);
+    assertThat(table.set(1, lock(1, true, 3, 5))).isEqualTo(LockResult.GRANTED);
 
     table.replace(1, 7, List.of(lock(2, true, 0, 9).of(7)));
 

@@ -89,21 +89,24 @@ final class KryoSerializerTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  void everyMessageIsRegisteredAndComesBackEqual(Class<?> type) {
-    RecordSamples samples = new RecordSamples(new Random(type.getName().hashCode()), anActor());
+  void everyMessageRoundTrips(Class<?> type) {
+    RandomRecordGenerator samples =
+        new RandomRecordGenerator(new Random(type.getName().hashCode()), anActor());
     for (int i = 0; i < 200; i++) {
       Object message = samples.of(type);
 
       Object back = serializer.fromBinary(serializer.toBinary(message));
 
-      assertThat(RecordSamples.same(message, back)).as("%s / %s", message, back).isTrue();
+      assertThat(RandomRecordGenerator.deepEquals(message, back))
+          .as("%s / %s", message, back)
+          .isTrue();
     }
   }
 
   /** Replies to an ActorRef in a message also travel between nodes. */
   @ParameterizedTest
   @MethodSource("messages")
-  void isWhatPekkoChoosesForAnswers(Class<?> type) throws NotSerializableException {
+  void isBoundToReplyTypes(Class<?> type) throws NotSerializableException {
     for (RecordComponent component : type.getRecordComponents()) {
       if (component.getGenericType() instanceof ParameterizedType ref
           && ref.getRawType().equals(ActorRef.class)) {
@@ -117,7 +120,7 @@ final class KryoSerializerTest {
   }
 
   @Test
-  void isWhatPekkoChoosesForMessages() {
+  void isBoundToMessages() {
     Object reply = Result.failed(Errno.ENOENT, "no such thing");
 
     assertThat(SerializationExtension.get(system).findSerializerFor(reply))
@@ -177,7 +180,7 @@ final class KryoSerializerTest {
   }
 
   @Test
-  void whoAsksIsNamedByWhoReads() {
+  void readerSuppliesReplyAddress() {
     ActorRef<Result<Done>> asker = anActor();
     ActorRef<Result<Done>> here =
         Adapter.toTyped(system.actorOf(Props.empty(), "here")); // any other actor

@@ -47,7 +47,7 @@ final class BatchEndpointsTest {
               IntStream.range(0, 17).map(i -> MIB - i))
           .toArray();
 
-  private final String channel = ReplyChannel.udp(Addresses.freePort("127.0.0.1"));
+  private final String channel = ReplyChannel.udp(UdpAddresses.freePort("127.0.0.1"));
   private final List<AutoCloseable> open = new ArrayList<>();
   private final AtomicInteger longestDatagram = new AtomicInteger();
   @TempDir private Path directory;
@@ -62,8 +62,9 @@ final class BatchEndpointsTest {
     return resource;
   }
 
-  private Drivers.Driver driver(String settings) {
-    Drivers.Driver driver = opened(Drivers.launch(TestSettings.of(settings)));
+  private MediaDriverLauncher.EmbeddedDriver driver(String settings) {
+    MediaDriverLauncher.EmbeddedDriver driver =
+        opened(MediaDriverLauncher.launch(StreamSettingsFixture.of(settings)));
     driver.remotePeers.incrementAndGet();
     return driver;
   }
@@ -90,7 +91,7 @@ final class BatchEndpointsTest {
                         longestDatagram.accumulateAndGet(buffer.position(), Math::max);
                         boolean drops =
                             dropEvery > 0
-                                && buffer.position() == WireFrames.DATAGRAM
+                                && buffer.position() == AeronFrameBuilder.DATAGRAM
                                 && ++full % dropEvery == 0;
                         return drops ? null : from;
                       }
@@ -99,16 +100,18 @@ final class BatchEndpointsTest {
   }
 
   private Subscription subscribe(String driverDirectory) {
-    return opened(SharedAeron.of(driverDirectory)).aeron().addSubscription(channel, STREAM);
+    return opened(SharedAeronClient.of(driverDirectory)).aeron().addSubscription(channel, STREAM);
   }
 
   private ExclusivePublication publish(String driverDirectory) {
-    return opened(SharedAeron.of(driverDirectory)).aeron().addExclusivePublication(channel, STREAM);
+    return opened(SharedAeronClient.of(driverDirectory))
+        .aeron()
+        .addExclusivePublication(channel, STREAM);
   }
 
-  private Predicate<byte[]> sender(Drivers.Driver driver) {
+  private Predicate<byte[]> sender(MediaDriverLauncher.EmbeddedDriver driver) {
     DatagramSender sender = driver.sender(publish(driver.directory()), () -> {});
-    return message -> sender.trySend(ByteBuffer.wrap(message)) == FrameSink.Sent.DONE;
+    return message -> sender.trySend(ByteBuffer.wrap(message)) == FrameSink.SendResult.DONE;
   }
 
   private static byte[] message(int length) {
@@ -141,7 +144,7 @@ final class BatchEndpointsTest {
       if (next < sent.size() && sender.test(sent.get(next))) {
         next++;
       } else if (in.poll(assembler, 1000) > 0) {
-        Wakeups.wake(Wakeups.Key.ofDriver(receiverDirectory));
+        WakeupRegistry.wake(WakeupRegistry.Key.ofDriver(receiverDirectory));
       } else if (Thread.interrupted()) {
         throw new InterruptedException();
       } else {
@@ -157,7 +160,7 @@ final class BatchEndpointsTest {
   void sendsAMibInAtMost25SystemCalls() throws InterruptedException {
     String receiver = driver("").directory();
     Subscription in = subscribe(receiver);
-    Drivers.Driver driver = driver("");
+    MediaDriverLauncher.EmbeddedDriver driver = driver("");
     Predicate<byte[]> sender = sender(driver);
     transfer(sender, in, receiver, 1);
     long before = driver.sendCalls();
@@ -185,7 +188,7 @@ final class BatchEndpointsTest {
 
     transfer(sender(driver("")), in, receiver, LENGTHS);
 
-    assertThat(longestDatagram).hasValue(WireFrames.DATAGRAM);
+    assertThat(longestDatagram).hasValue(AeronFrameBuilder.DATAGRAM);
   }
 
   @Test

@@ -18,7 +18,7 @@ final class BufferPoolTest {
     List<StreamBuffer> taken = new ArrayList<>();
     for (int step = 0; step < 300; step++) {
       if (random.nextInt(3) > 0) {
-        pool.take(1 + random.nextInt(Frame.MAX_PAYLOAD)).ifPresent(taken::add);
+        pool.take(1 + random.nextInt(FrameHeader.MAX_PAYLOAD)).ifPresent(taken::add);
       } else if (!taken.isEmpty()) {
         taken.remove(random.nextInt(taken.size())).close();
       }
@@ -47,7 +47,7 @@ final class BufferPoolTest {
   }
 
   @Test
-  void letsGoOfWhatABurstLeavesBehind() {
+  void trimsFreeSlabsAfterBurst() {
     BufferPool pool = new BufferPool(64 << 20);
     List<StreamBuffer> burst = new ArrayList<>();
     for (int i = 0; i < 64; i++) {

@@ -25,9 +25,10 @@ final class KilledServerTest {
    * Detection takes the silence timeout, or less on one host. That is far below the request
    * timeout.
    */
-  private static final Duration BOUND = ServerProcess.SETTINGS.silence().plusSeconds(1);
+  private static final Duration BOUND =
+      StreamServerProcess.SETTINGS.silenceTimeout().plusSeconds(1);
 
-  private static CompletableFuture<Result<Transfer>> write(
+  private static CompletableFuture<Result<TransferResult>> write(
       ObjectStreamClient client, StreamEndpoint osd, long object) {
     MemorySegment data = MemorySegment.ofArray(new byte[10_000]);
     ObjectRequest request =
@@ -37,22 +38,22 @@ final class KilledServerTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void whatWasUnderWayFailsInTimeAndAnotherServerServes(boolean sameHost) throws Exception {
-    try (ObjectStreamClient client = ObjectStreamClient.start(ServerProcess.SETTINGS);
-        ServerProcess server = ServerProcess.start();
-        ServerProcess other = ServerProcess.start()) {
+  void inFlightRequestsFailPromptlyAndOtherServerWorks(boolean sameHost) throws Exception {
+    try (ObjectStreamClient client = ObjectStreamClient.start(StreamServerProcess.SETTINGS);
+        StreamServerProcess server = StreamServerProcess.start();
+        StreamServerProcess other = StreamServerProcess.start()) {
       StreamEndpoint osd = server.endpoint(sameHost);
       assertThat(write(client, osd, 1).get(5, TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new Transfer(10_000, 0x1234_5678_9abc_def0L)));
-      List<CompletableFuture<Result<Transfer>>> underWay = new ArrayList<>();
+          .isEqualTo(Result.ok(new TransferResult(10_000, 0x1234_5678_9abc_def0L)));
+      List<CompletableFuture<Result<TransferResult>>> underWay = new ArrayList<>();
       // More than the window, so that some are queued.
       for (int i = 0; i < 100; i++) {
-        underWay.add(write(client, osd, ServerProcess.SILENT_OBJECT));
+        underWay.add(write(client, osd, StreamServerProcess.SILENT_OBJECT));
       }
 
       server.kill();
       long killed = System.nanoTime();
-      for (CompletableFuture<Result<Transfer>> f : underWay) {
+      for (CompletableFuture<Result<TransferResult>> f : underWay) {
         assertThat(f.get(10, TimeUnit.SECONDS))
             .isInstanceOfSatisfying(
                 Result.Failed.class, r -> assertThat(r.errno()).isEqualTo(Errno.ETIMEDOUT));
@@ -62,17 +63,17 @@ final class KilledServerTest {
       // A connection to the dead server's leftovers fails within the connect timeout.
       assertThat(write(client, osd, 1).get(3, TimeUnit.SECONDS)).isInstanceOf(Result.Failed.class);
       assertThat(write(client, other.endpoint(sameHost), 1).get(5, TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new Transfer(10_000, 0x1234_5678_9abc_def0L)));
+          .isEqualTo(Result.ok(new TransferResult(10_000, 0x1234_5678_9abc_def0L)));
     }
   }
 
   @Test
   void theDirectoryOfADeadDriverIsRefusedAtOnce() throws Exception {
-    try (ObjectStreamClient client = ObjectStreamClient.start(ServerProcess.SETTINGS);
-        ServerProcess server = ServerProcess.start()) {
+    try (ObjectStreamClient client = ObjectStreamClient.start(StreamServerProcess.SETTINGS);
+        StreamServerProcess server = StreamServerProcess.start()) {
       server.kill();
 
-      Result<Transfer> r = write(client, server.endpoint(true), 1).get(1, TimeUnit.SECONDS);
+      Result<TransferResult> r = write(client, server.endpoint(true), 1).get(1, TimeUnit.SECONDS);
 
       assertThat(r)
           .isInstanceOfSatisfying(

@@ -28,8 +28,9 @@ final class ObjectBatchTest {
   }
 
   /** Fills each read with the negated inode number, and declines inode 13. */
-  private static void serve(ObjectRequest request, MemorySegment payload, Responder responder) {
-    List<Optional<ObjectBatch.Served>> outcomes = new ArrayList<>();
+  private static void serve(
+      ObjectRequest request, MemorySegment payload, ObjectResponder responder) {
+    List<Optional<ObjectBatch.MemberResult>> outcomes = new ArrayList<>();
     for (ObjectBatch.Member m : ObjectBatch.decode(request, payload).members()) {
       long inode = m.request().file().inode();
       MemorySegment read =
@@ -37,8 +38,8 @@ final class ObjectBatchTest {
       long lastWritten =
           m.isWrite() ? m.memory().get(ValueLayout.JAVA_BYTE, m.memory().byteSize() - 1) : 0;
       outcomes.add(
-          Optional.of(new ObjectBatch.Served(7, lastWritten, 3, read.fill((byte) -inode)))
-              .filter(served -> inode != 13));
+          Optional.of(new ObjectBatch.MemberResult(7, lastWritten, 3, read.fill((byte) -inode)))
+              .filter(memberResult -> inode != 13));
     }
     responder.ok(ObjectBatch.encodeReply(outcomes), 0);
   }
@@ -46,18 +47,18 @@ final class ObjectBatchTest {
   @ParameterizedTest
   @ValueSource(strings = {"in-process", "shared-memory", "udp"})
   void eachMemberGetsItsOwnOutcome(String transport) throws Exception {
-    StreamSettings settings = TestSettings.of("request-timeout = 20s");
+    StreamSettings settings = StreamSettingsFixture.of("request-timeout = 20s");
     ObjectBatch batch = new ObjectBatch();
     batch.add(member(ObjectRequest.Kind.WRITE, 11, 5_000));
     batch.add(member(ObjectRequest.Kind.READ, 13, 60_000));
     batch.add(member(ObjectRequest.Kind.READ, 12, 9_000));
     MemorySegment memory = batch.encode();
 
-    Transfer done;
+    TransferResult done;
     try (var server = ObjectStreamServer.start(settings, "127.0.0.1", ObjectBatchTest::serve);
         var client =
             transport.equals("in-process")
-                ? ObjectStreamClient.startBesideServers(settings)
+                ? ObjectStreamClient.startWithInProcessLinks(settings)
                 : ObjectStreamClient.start(settings)) {
       StreamEndpoint near = server.endpoint();
       StreamEndpoint osd = transport.equals("udp") ? near.withHostId("elsewhere") : near;
@@ -71,9 +72,9 @@ final class ObjectBatchTest {
 
     assertThat(batch.decodeReply(memory.asSlice(0, done.bytes())))
         .containsExactly(
-            Optional.of(new Transfer(5_000, 7, Transfer.SYNCED, 11)),
+            Optional.of(new TransferResult(5_000, 7, TransferResult.SYNCED, 11)),
             Optional.empty(),
-            Optional.of(new Transfer(9_000, 7, 3, 0)));
+            Optional.of(new TransferResult(9_000, 7, 3, 0)));
     assertThat(batch.members().getLast().memory().toArray(ValueLayout.JAVA_BYTE)).containsOnly(-12);
   }
 
@@ -85,7 +86,7 @@ final class ObjectBatchTest {
       while (batch.add(member(kind, 2, ObjectBatch.MAX_MEMBER_BYTES))) {}
 
       assertThat(batch.members()).hasSize(15);
-      assertThat(batch.request().lengthBytes()).isLessThanOrEqualTo(Frame.MAX_PAYLOAD);
+      assertThat(batch.request().lengthBytes()).isLessThanOrEqualTo(FrameHeader.MAX_PAYLOAD);
     }
   }
 

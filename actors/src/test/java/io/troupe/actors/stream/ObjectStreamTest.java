@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Isolated("it counts what the process has open")
 final class ObjectStreamTest {
-  private static final StreamSettings SETTINGS = TestSettings.of("request-timeout = 3s");
+  private static final StreamSettings SETTINGS = StreamSettingsFixture.of("request-timeout = 3s");
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
 
   private final ExecutorService disk = Executors.newFixedThreadPool(4);
@@ -49,7 +49,7 @@ final class ObjectStreamTest {
   }
 
   /** Keeps whole objects; object 13 fails, object 14 is never answered. */
-  private void serve(ObjectRequest r, MemorySegment payload, Responder responder) {
+  private void serve(ObjectRequest r, MemorySegment payload, ObjectResponder responder) {
     disk.execute(
         () -> {
           if (r.object() == 14 || !responder.begin()) {
@@ -91,14 +91,14 @@ final class ObjectStreamTest {
     return s;
   }
 
-  private static Result<Transfer> get(java.util.concurrent.CompletionStage<Result<Transfer>> s)
-      throws Exception {
+  private static Result<TransferResult> get(
+      java.util.concurrent.CompletionStage<Result<TransferResult>> s) throws Exception {
     return s.toCompletableFuture().get(20, TimeUnit.SECONDS);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void carriesObjectsBothWays(boolean sameHost) throws Exception {
+  void writesAndReadsObjects(boolean sameHost) throws Exception {
     StreamEndpoint osd = endpoint(sameHost);
     try (Arena arena = Arena.ofShared()) {
       for (int length : new int[] {1, 4096, 65_536, 1 << 20}) {
@@ -107,14 +107,14 @@ final class ObjectStreamTest {
                 get(
                     client.transfer(
                         osd, request(ObjectRequest.Kind.WRITE, length, 0, length), data)))
-            .isEqualTo(Result.ok(new Transfer(length, 0x1234_5678_9abc_def0L)));
+            .isEqualTo(Result.ok(new TransferResult(length, 0x1234_5678_9abc_def0L)));
 
         MemorySegment back = arena.allocate(length);
         assertThat(
                 get(
                     client.transfer(
                         osd, request(ObjectRequest.Kind.READ, length, 0, length), back)))
-            .isEqualTo(Result.ok(new Transfer(length, 0x1234_5678_9abc_def0L)));
+            .isEqualTo(Result.ok(new TransferResult(length, 0x1234_5678_9abc_def0L)));
 
         assertThat(data.mismatch(back)).isEqualTo(-1);
       }
@@ -123,11 +123,12 @@ final class ObjectStreamTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aConnectionThatNobodyUsesIsGivenUpAndMadeAnew(boolean sameHost) throws Exception {
+  void closesIdleConnectionAndReconnects(boolean sameHost) throws Exception {
     MemorySegment data = MemorySegment.ofArray(new byte[100]);
     ObjectRequest write = request(ObjectRequest.Kind.WRITE, 1, 0, 100);
     try (ObjectStreamClient hasty =
-        ObjectStreamClient.start(TestSettings.of("keep-idle = 1ms, request-timeout = 20s"))) {
+        ObjectStreamClient.start(
+            StreamSettingsFixture.of("keep-idle = 1ms, request-timeout = 20s"))) {
       for (int i = 0; i < 5; i++) {
         assertThat(get(hasty.transfer(endpoint(sameHost), write, data)))
             .isInstanceOf(Result.Ok.class);
@@ -160,8 +161,8 @@ final class ObjectStreamTest {
   }
 
   @RepeatedTest(5)
-  void manyRequestsMoreThanTheWindowAllAnswered() throws Exception {
-    Queue<Result<Transfer>> failed = new ConcurrentLinkedQueue<>();
+  void completesMoreRequestsThanFitInWindow() throws Exception {
+    Queue<Result<TransferResult>> failed = new ConcurrentLinkedQueue<>();
     List<CompletableFuture<Void>> all = new ArrayList<>();
     try (Arena arena = Arena.ofShared()) {
       MemorySegment data = pattern(arena, 200_000, 3);
@@ -181,15 +182,15 @@ final class ObjectStreamTest {
     assertThat(failed).isEmpty();
   }
 
-  private static void addFailure(Queue<Result<Transfer>> failed, Result<Transfer> r) {
-    if (r instanceof Result.Failed<Transfer>) {
+  private static void addFailure(Queue<Result<TransferResult>> failed, Result<TransferResult> r) {
+    if (r instanceof Result.Failed<TransferResult>) {
       failed.add(r);
     }
   }
 
   @Test
-  void failuresComeAsValues() throws Exception {
-    Result<Transfer> r =
+  void returnsErrorsAsResults() throws Exception {
+    Result<TransferResult> r =
         get(
             client.transfer(
                 endpoint(true),
@@ -201,7 +202,7 @@ final class ObjectStreamTest {
 
   @Test
   void anUnansweredRequestFailsInTime() throws Exception {
-    Result<Transfer> r =
+    Result<TransferResult> r =
         get(
             client.transfer(
                 endpoint(true),
@@ -221,36 +222,36 @@ final class ObjectStreamTest {
     StreamEndpoint old = endpoint(true);
 
     server.close();
-    Result<Transfer> lost =
+    Result<TransferResult> lost =
         get(client.transfer(old, request(ObjectRequest.Kind.WRITE, 1, 0, 3), m));
     server = start();
-    Result<Transfer> again =
+    Result<TransferResult> again =
         get(client.transfer(endpoint(true), request(ObjectRequest.Kind.WRITE, 1, 0, 3), m));
 
     assertThat(lost).isInstanceOf(Result.Failed.class);
-    assertThat(again).isEqualTo(Result.ok(new Transfer(3, 0x1234_5678_9abc_def0L)));
+    assertThat(again).isEqualTo(Result.ok(new TransferResult(3, 0x1234_5678_9abc_def0L)));
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aServerWhoseProcessStoodStillServesAgain(boolean sameHost) throws Exception {
+  void serverRecoversAfterProcessPause(boolean sameHost) throws Exception {
     MemorySegment m = MemorySegment.ofArray(new byte[] {1, 2, 3});
     ObjectRequest write = request(ObjectRequest.Kind.WRITE, 1, 0, 3);
     StreamEndpoint osd = endpoint(sameHost);
     assertThat(get(client.transfer(osd, write, m))).isInstanceOf(Result.Ok.class);
 
-    server.endAeronClient();
+    server.closeAeronClient();
 
     Eventually.holds(
         "a write after the streams were opened anew",
         Duration.ofSeconds(20),
-        () -> get(client.transfer(osd, write, m)) instanceof Result.Ok<Transfer>);
+        () -> get(client.transfer(osd, write, m)) instanceof Result.Ok<TransferResult>);
   }
 
   @Test
   void anOsdOfAnotherUserIsReachedByTheNetwork() throws Exception {
     Path cnc = Path.of(server.endpoint().driverDirectory(), "cnc.dat");
-    assertThat(Route.isOpen(endpoint(true))).isTrue();
+    assertThat(OsdStreamRoute.isDriverAccessible(endpoint(true))).isTrue();
 
     assumeThat(cnc.toFile().setReadOnly() && !Files.isWritable(cnc))
         .as("root may write to everything")
@@ -262,13 +263,13 @@ final class ObjectStreamTest {
   }
 
   @Test
-  void whatWaitsForAnOsdThatIsNotThereFailsInTime() throws Exception {
+  void requestToAbsentOsdTimesOut() throws Exception {
     StreamEndpoint nobody =
-        new StreamEndpoint("elsewhere", "/nowhere", Addresses.freePort("127.0.0.1"));
+        new StreamEndpoint("elsewhere", "/nowhere", UdpAddresses.freePort("127.0.0.1"));
     MemorySegment m = MemorySegment.ofArray(new byte[] {1, 2, 3});
     long begin = System.nanoTime();
 
-    Result<Transfer> r =
+    Result<TransferResult> r =
         get(client.transfer(nobody, request(ObjectRequest.Kind.WRITE, 1, 0, 3), m));
     Duration took = Duration.ofNanos(System.nanoTime() - begin);
 
@@ -280,22 +281,22 @@ final class ObjectStreamTest {
   }
 
   @Test
-  void oneAeronClientServesAllOfAProcess() throws Exception {
-    int before = SharedAeron.count();
+  void sharesOneAeronClientPerDriver() throws Exception {
+    int before = SharedAeronClient.count();
     MemorySegment m = MemorySegment.ofArray(new byte[] {1, 2, 3});
 
     get(client.transfer(endpoint(true), request(ObjectRequest.Kind.WRITE, 1, 0, 3), m));
-    assertThat(SharedAeron.count()).isEqualTo(before);
+    assertThat(SharedAeronClient.count()).isEqualTo(before);
     get(client.transfer(endpoint(false), request(ObjectRequest.Kind.WRITE, 1, 0, 3), m));
-    assertThat(SharedAeron.count()).isEqualTo(before + 1);
+    assertThat(SharedAeronClient.count()).isEqualTo(before + 1);
 
     client.close();
     server.close();
-    assertThat(SharedAeron.count()).isEqualTo(before - 1);
+    assertThat(SharedAeronClient.count()).isEqualTo(before - 1);
   }
 
   @Test
-  void aRequestOutOfRangeIsRefusedWhereItIsMade() {
+  void clientRejectsInvalidRange() {
     MemorySegment m = MemorySegment.ofArray(new byte[3]);
 
     assertThatIllegalArgumentException()
@@ -304,7 +305,7 @@ final class ObjectStreamTest {
   }
 
   @Test
-  void givesItsDirectoriesBack() {
+  void removesDriverDirectoryOnClose() {
     Path directory = Path.of(server.endpoint().driverDirectory());
     assertThat(directory).exists();
 

@@ -13,7 +13,7 @@ final class ReplyChannelTest {
     "aeron:udp?endpoint=10.0.0.7:40001, 10.0.0.7:51234",
     "aeron:udp?endpoint=[fe80::1]:40001, [fe80::1]:51234"
   })
-  void acceptsTheWayBack(String channel, String source) {
+  void acceptsChannelToSource(String channel, String source) {
     ReplyChannel.check(channel, source);
   }
 

@@ -21,16 +21,16 @@ final class RequestWindowTest {
   private static final long SECOND = 1_000_000_000L;
   private static final int QUEUE = 10;
   private static final StreamSettings SETTINGS =
-      TestSettings.of(
+      StreamSettingsFixture.of(
           "window = 2MiB, window-requests = 4, send-timeout = 2s, max-queued = " + QUEUE);
 
-  private static final class Wire implements FrameSink {
-    final List<Frame> sent = new ArrayList<>();
-    Sent next = Sent.DONE;
+  private static final class RecordingSink implements FrameSink {
+    final List<FrameHeader> sent = new ArrayList<>();
+    SendResult next = SendResult.DONE;
 
     @Override
-    public Sent trySend(Frame frame, MemorySegment payload) {
-      if (next == Sent.DONE) {
+    public SendResult trySend(FrameHeader frame, MemorySegment payload) {
+      if (next == SendResult.DONE) {
         sent.add(frame);
       }
       return next;
@@ -40,42 +40,43 @@ final class RequestWindowTest {
     public void close() {}
   }
 
-  private final Wire wire = new Wire();
+  private final RecordingSink recordingSink = new RecordingSink();
   private final RequestWindow window = new RequestWindow(1, SETTINGS, 0);
 
-  private static Pending read(int bytes) {
-    return new Pending(
+  private static PendingObjectRequest read(int bytes) {
+    return new PendingObjectRequest(
         new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, bytes, 0, 0),
         MemorySegment.ofArray(new byte[bytes]),
         Duration.ofSeconds(5));
   }
 
   @Property(tries = 300)
-  void neverMoreUnderWayThanGrantedAndNothingForgotten(@ForAll long seed) {
+  void respectsWindowAndLosesNoRequest(@ForAll long seed) {
     Random random = new Random(seed);
-    Wire out = new Wire();
+    RecordingSink out = new RecordingSink();
     RequestWindow w = new RequestWindow(1, SETTINGS, 0);
     int windowBytes = 1 << 20;
     int windowRequests = 1 + random.nextInt(6);
-    List<Pending> accepted = new ArrayList<>();
-    List<Pending> answered = new ArrayList<>();
+    List<PendingObjectRequest> accepted = new ArrayList<>();
+    List<PendingObjectRequest> answered = new ArrayList<>();
     List<Long> correlations = new ArrayList<>();
     long now = 0;
     for (int step = 0; step < 200; step++) {
       now += random.nextInt(100_000_000);
       switch (random.nextInt(5)) {
         case 0, 1 -> {
-          Pending p = read(1 + random.nextInt(400_000));
+          PendingObjectRequest p = read(1 + random.nextInt(400_000));
           switch (w.submit(p, now)) {
             case UNDER_WAY, QUEUED -> accepted.add(p);
             case REFUSED, ENDED, RETIRED -> {}
           }
         }
         case 2 -> {
-          out.next = FrameSink.Sent.DONE;
+          out.next = FrameSink.SendResult.DONE;
           w.open(out, windowBytes, windowRequests, now);
         }
-        case 3 -> out.next = random.nextBoolean() ? FrameSink.Sent.FULL : FrameSink.Sent.DONE;
+        case 3 ->
+            out.next = random.nextBoolean() ? FrameSink.SendResult.FULL : FrameSink.SendResult.DONE;
         default -> {
           if (!out.sent.isEmpty()) {
             long c = out.sent.remove(random.nextInt(out.sent.size())).correlation();
@@ -85,8 +86,8 @@ final class RequestWindowTest {
         }
       }
       answered.addAll(w.expire(now));
-      assertThat(w.bytesUnderWay()).isBetween(0, windowBytes);
-      assertThat(w.requestsUnderWay()).isBetween(0, windowRequests);
+      assertThat(w.bytesInFlight()).isBetween(0, windowBytes);
+      assertThat(w.requestsInFlight()).isBetween(0, windowRequests);
     }
     answered.addAll(w.end());
 
@@ -99,40 +100,41 @@ final class RequestWindowTest {
   void waitsForAWindowAndThenGoesOutInOrder() {
     window.submit(read(10), 0);
     window.submit(read(20), 0);
-    assertThat(wire.sent).isEmpty();
+    assertThat(recordingSink.sent).isEmpty();
 
-    window.open(wire, 1 << 20, 4, 0);
+    window.open(recordingSink, 1 << 20, 4, 0);
 
-    assertThat(wire.sent).extracting(Frame::length).containsExactly(10, 20);
+    assertThat(recordingSink.sent).extracting(FrameHeader::length).containsExactly(10, 20);
   }
 
   @Test
-  void answersThatComeAtOnceDoNotNest() {
+  void synchronousRepliesDoNotRecurse() {
     int[] depth = {0, 0};
     FrameSink direct =
         new FrameSink() {
           @Override
-          public Sent trySend(Frame frame, MemorySegment payload) {
-            return Sent.GONE;
+          public SendResult trySend(FrameHeader frame, MemorySegment payload) {
+            return SendResult.GONE;
           }
 
           @Override
-          public Sent trySend(long connection, long correlation, long beginBy, Pending p) {
+          public SendResult trySend(
+              long connection, long correlation, long startDeadline, PendingObjectRequest p) {
             depth[0]++;
             depth[1] = Math.max(depth[0], depth[1]);
             window
                 .finish(correlation, 0)
                 .orElseThrow()
                 .done()
-                .complete(Result.ok(new Transfer(1, 1)));
+                .complete(Result.ok(new TransferResult(1, 1)));
             depth[0]--;
-            return Sent.DONE;
+            return SendResult.DONE;
           }
 
           @Override
           public void close() {}
         };
-    List<Pending> all = new ArrayList<>();
+    List<PendingObjectRequest> all = new ArrayList<>();
     for (int i = 0; i < QUEUE; i++) {
       all.add(read(1));
       window.submit(all.get(i), 0);
@@ -148,15 +150,15 @@ final class RequestWindowTest {
   @Test
   void theQueueIsBoundedWhileConnecting() {
     for (int i = 0; i < QUEUE; i++) {
-      assertThat(window.submit(read(1), 0)).isEqualTo(RequestWindow.Submitted.QUEUED);
+      assertThat(window.submit(read(1), 0)).isEqualTo(RequestWindow.SubmitResult.QUEUED);
     }
 
-    assertThat(window.submit(read(1), 0)).isEqualTo(RequestWindow.Submitted.REFUSED);
+    assertThat(window.submit(read(1), 0)).isEqualTo(RequestWindow.SubmitResult.REFUSED);
   }
 
   @Test
-  void whatWaitsForAConnectionHasADeadline() {
-    Pending p = read(1);
+  void queuedRequestExpiresWhileConnecting() {
+    PendingObjectRequest p = read(1);
     window.submit(p, 0);
 
     assertThat(window.expire(5 * SECOND)).isEmpty();
@@ -164,18 +166,18 @@ final class RequestWindowTest {
   }
 
   @Test
-  void whatIsGivenUpKeepsItsPlaceUntilTheOsdAnswers() {
-    window.open(wire, 1 << 20, 1, 0);
-    Pending first = read(1);
-    Pending second = read(2);
+  void abandonedRequestOccupiesWindowUntilReply() {
+    window.open(recordingSink, 1 << 20, 1, 0);
+    PendingObjectRequest first = read(1);
+    PendingObjectRequest second = read(2);
     window.submit(first, 0);
     window.submit(second, 4 * SECOND);
 
     assertThat(window.expire(6 * SECOND)).containsExactly(first);
-    assertThat(wire.sent).hasSize(1);
+    assertThat(recordingSink.sent).hasSize(1);
     assertThat(window.finish(0, 7 * SECOND)).isEmpty();
 
-    assertThat(wire.sent).hasSize(2);
+    assertThat(recordingSink.sent).hasSize(2);
     // The timeout restarts when a queued request is sent.
     assertThat(window.expire(11 * SECOND)).isEmpty();
     assertThat(window.expire(13 * SECOND)).containsExactly(second);
@@ -183,7 +185,7 @@ final class RequestWindowTest {
 
   @Test
   void anOsdThatNeverAnswersIsLost() {
-    window.open(wire, 1 << 20, 1, 0);
+    window.open(recordingSink, 1 << 20, 1, 0);
     window.submit(read(1), 0);
 
     assertThat(window.expire(6 * SECOND)).hasSize(1);
@@ -192,66 +194,66 @@ final class RequestWindowTest {
   }
 
   @Test
-  void theOsdMayBeginWhatItCanStillAnswer() {
-    window.heardClock(1_000 * SECOND, 10 * SECOND);
-    window.open(wire, 1 << 20, 4, 10 * SECOND);
+  void startDeadlineLeavesTimeForReply() {
+    window.onOsdClock(1_000 * SECOND, 10 * SECOND);
+    window.open(recordingSink, 1 << 20, 4, 10 * SECOND);
 
     window.submit(read(1), 10 * SECOND);
 
     // Five seconds by the OSD's clock, less a quarter for the answer.
-    assertThat(wire.sent.getFirst().stamp()).isEqualTo(1_003 * SECOND + 3 * SECOND / 4);
+    assertThat(recordingSink.sent.getFirst().stamp()).isEqualTo(1_003 * SECOND + 3 * SECOND / 4);
   }
 
   @Test
   void memoryThatCannotBeReadFailsItsRequestAlone() {
-    Pending closed;
+    PendingObjectRequest closed;
     try (Arena arena = Arena.ofShared()) {
       closed =
-          new Pending(
+          new PendingObjectRequest(
               new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 8, 0, 0),
               arena.allocate(8),
               Duration.ofSeconds(5));
       window.submit(closed, 0);
     }
-    Pending other = read(1);
+    PendingObjectRequest other = read(1);
     window.submit(other, 0);
 
-    window.open(wire, 1 << 20, 4, 0);
+    window.open(recordingSink, 1 << 20, 4, 0);
 
     assertThat(closed.done()).isCompletedWithValueMatching(r -> r instanceof Result.Failed<?>);
-    assertThat(wire.sent).hasSize(1);
-    assertThat(window.requestsUnderWay()).isEqualTo(1);
+    assertThat(recordingSink.sent).hasSize(1);
+    assertThat(window.requestsInFlight()).isEqualTo(1);
   }
 
   @Test
   void backPressureIsTriedAgainAndLostAfterADeadline() {
-    window.open(wire, 1 << 20, 4, 0);
-    wire.next = FrameSink.Sent.FULL;
+    window.open(recordingSink, 1 << 20, 4, 0);
+    recordingSink.next = FrameSink.SendResult.FULL;
     window.submit(read(1), 0);
-    assertThat(window.isPressing()).isTrue();
+    assertThat(window.isBackPressured()).isTrue();
 
     window.pump(2 * SECOND);
     assertThat(window.isLost(2 * SECOND)).isFalse();
     assertThat(window.isLost(2 * SECOND + 1)).isTrue();
 
-    wire.next = FrameSink.Sent.DONE;
+    recordingSink.next = FrameSink.SendResult.DONE;
     window.pump(3 * SECOND);
-    assertThat(wire.sent).hasSize(1);
+    assertThat(recordingSink.sent).hasSize(1);
     assertThat(window.isLost(9 * SECOND)).isFalse();
-    assertThat(window.isPressing()).isFalse();
+    assertThat(window.isBackPressured()).isFalse();
   }
 
   @Test
   void aClosedStreamIsLostAtOnceAndNoRequestForgotten() {
-    window.open(wire, 1 << 20, 4, 0);
-    Pending sent = read(1);
+    window.open(recordingSink, 1 << 20, 4, 0);
+    PendingObjectRequest sent = read(1);
     window.submit(sent, 0);
-    wire.next = FrameSink.Sent.GONE;
-    Pending unsent = read(2);
+    recordingSink.next = FrameSink.SendResult.GONE;
+    PendingObjectRequest unsent = read(2);
     window.submit(unsent, 0);
 
     assertThat(window.isLost(0)).isTrue();
     assertThat(window.end()).containsExactlyInAnyOrder(sent, unsent);
-    assertThat(window.submit(read(1), 0)).isEqualTo(RequestWindow.Submitted.ENDED);
+    assertThat(window.submit(read(1), 0)).isEqualTo(RequestWindow.SubmitResult.ENDED);
   }
 }

@@ -6,8 +6,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.testkit.Loggers;
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.LogbackLoggers;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -34,49 +34,50 @@ final class StreamSimTest {
   private static final int SEEDS_WITHOUT_A_RULE = 10_000;
 
   /** A slow disk suffices, since more writes between two outages would cover nothing new. */
-  private static final long DISK_NANOS = 4 * SimStreams.MILLI;
+  private static final long DISK_NANOS = 4 * ObjectStreamSimulator.MILLI;
 
   /** Covers several outages and one or two disk pauses. */
-  private static final long RUN_NANOS = 6 * SimStreams.SECOND;
+  private static final long RUN_NANOS = 6 * ObjectStreamSimulator.SECOND;
 
   /** Silenced, because injected corruption is logged every simulated second. */
-  private static final Logger LOG = Loggers.of(Reception.class);
+  private static final Logger LOG = LogbackLoggers.of(StreamServerProtocol.class);
 
   @BeforeAll
-  static void quiet() {
+  static void disableLogging() {
     LOG.setLevel(Level.OFF);
   }
 
   @AfterAll
-  static void loud() {
+  static void restoreLogging() {
     LOG.setLevel(null);
   }
 
   /** Clients that each write increasing versions to their own object. */
-  private static final class Writers {
-    private static final StreamSettings HASTY =
-        TestSettings.of(
+  private static final class VersionedWriteWorkload {
+    private static final StreamSettings SHORT_TIMEOUTS =
+        StreamSettingsFixture.of(
             "silence = 300ms, connect-timeout = 300ms, send-timeout = 300ms, request-timeout ="
                 + " 200ms");
     private static final Duration LIMIT = Duration.ofSeconds(2);
 
-    private final SimStreams sim;
+    private final ObjectStreamSimulator sim;
     private final Map<Long, Long> acknowledged = new HashMap<>();
     private final Map<Long, Set<Long>> failed = new HashMap<>();
     private int writes;
 
-    Writers(long seed, Rules rules, boolean badWays) {
-      this.sim = new SimStreams(seed, HASTY, rules, DISK_NANOS, this::carried);
-      if (badWays) {
-        sim.cut(310 * SimStreams.MILLI, 700 * SimStreams.MILLI);
+    VersionedWriteWorkload(long seed, StreamSafetyRules rules, boolean faultyNetwork) {
+      this.sim =
+          new ObjectStreamSimulator(seed, SHORT_TIMEOUTS, rules, DISK_NANOS, this::onExecute);
+      if (faultyNetwork) {
+        sim.injectOutages(310 * ObjectStreamSimulator.MILLI, 700 * ObjectStreamSimulator.MILLI);
         sim.lose(sim.random.nextInt(30));
         sim.damage(sim.random.nextInt(3));
       }
       sim.every(
-          SimStreams.SECOND,
+          ObjectStreamSimulator.SECOND,
           () -> {
             if (sim.random.nextInt(4) == 0) {
-              sim.pauseDisk(sim.random.nextInt(3_000) * SimStreams.MILLI);
+              sim.pauseDisk(sim.random.nextInt(3_000) * ObjectStreamSimulator.MILLI);
             }
           });
       for (long place = 0; place < 4; place++) {
@@ -102,7 +103,7 @@ final class StreamSimTest {
           });
     }
 
-    private void carried(ObjectRequest request, long version) {
+    private void onExecute(ObjectRequest request, long version) {
       long place = request.object();
       assertThat(version)
           .as("written over what was acknowledged at place %d", place)
@@ -119,38 +120,46 @@ final class StreamSimTest {
   }
 
   @Test
-  void noOlderVersionOverANewerOneAndNothingThatHasFailed() {
-    Seeds.each(
-        SEEDS, seed -> assertThat(new Writers(seed, Rules.ALL, true).run()).isGreaterThan(5));
+  void neverAppliesStaleOrFailedWrite() {
+    SeededSimulationRunner.each(
+        SEEDS,
+        seed ->
+            assertThat(new VersionedWriteWorkload(seed, StreamSafetyRules.ALL, true).run())
+                .isGreaterThan(5));
   }
 
   @ParameterizedTest
   @EnumSource
-  void eachRuleIsMissedWhereItIsLeftOut(Rules.Rule rule) {
+  void detectsEachDisabledRule(StreamSafetyRules.Rule rule) {
     // Few seeds detect this rule's absence, so the search starts near the first one.
-    long first = rule == Rules.Rule.NEWEST_CONNECTION ? 1_540 : 1;
+    long first = rule == StreamSafetyRules.Rule.NEWEST_CONNECTION ? 1_540 : 1;
     assertThat(
-            Seeds.anyFails(
+            SeededSimulationRunner.anyFails(
                 first,
                 SEEDS_WITHOUT_A_RULE,
-                seed -> new Writers(seed, Rules.without(rule), true).run()))
+                seed ->
+                    new VersionedWriteWorkload(seed, StreamSafetyRules.without(rule), true).run()))
         .isTrue();
   }
 
   @Test
-  void aClockThatStoodStillLetsNothingLateThrough() {
-    Seeds.each(
+  void stalledOsdClockAdmitsNoExpiredRequest() {
+    SeededSimulationRunner.each(
         4,
         seed -> {
-          Writers writers = new Writers(seed, Rules.ALL, false);
-          SimStreams sim = writers.sim;
+          VersionedWriteWorkload versionedWriteWorkload =
+              new VersionedWriteWorkload(seed, StreamSafetyRules.ALL, false);
+          ObjectStreamSimulator sim = versionedWriteWorkload.sim;
           // Each stall is too short to end the connection, but their sum exceeds every timeout.
           for (int i = 1; i <= 15; i++) {
-            sim.after(i * 50L * SimStreams.MILLI, () -> sim.stopOsdsClock(200 * SimStreams.MILLI));
+            sim.after(
+                i * 50L * ObjectStreamSimulator.MILLI,
+                () -> sim.stallOsdClock(200 * ObjectStreamSimulator.MILLI));
           }
-          sim.after(SimStreams.SECOND, () -> sim.pauseDisk(3 * SimStreams.SECOND));
-          sim.run(6 * SimStreams.SECOND);
-          assertThat(writers.writes).isGreaterThan(50);
+          sim.after(
+              ObjectStreamSimulator.SECOND, () -> sim.pauseDisk(3 * ObjectStreamSimulator.SECOND));
+          sim.run(6 * ObjectStreamSimulator.SECOND);
+          assertThat(versionedWriteWorkload.writes).isGreaterThan(50);
         });
   }
 
@@ -158,11 +167,13 @@ final class StreamSimTest {
    * Returns the useful share of the disk's throughput when clients queue more than it can finish in
    * time.
    */
-  private static double goodput(Rules rules, int clients, Duration pause) {
-    StreamSettings shipped = TestSettings.of("window = 6MiB, silence = 3s, connect-timeout = 3s");
+  private static double goodput(StreamSafetyRules rules, int clients, Duration pause) {
+    StreamSettings shipped =
+        StreamSettingsFixture.of("window = 6MiB, silence = 3s, connect-timeout = 3s");
     long[] answered = {0};
-    SimStreams sim =
-        new SimStreams(1, shipped, rules, 10 * SimStreams.MILLI, (request, version) -> {});
+    ObjectStreamSimulator sim =
+        new ObjectStreamSimulator(
+            1, shipped, rules, 10 * ObjectStreamSimulator.MILLI, (request, version) -> {});
     List<SimStreamClient> all = new ArrayList<>();
     for (int c = 0; c < clients; c++) {
       SimStreamClient client = new SimStreamClient(sim, c + 1);
@@ -171,16 +182,16 @@ final class StreamSimTest {
         read(sim, client, answered);
       }
     }
-    sim.run(10 * SimStreams.SECOND);
+    sim.run(10 * ObjectStreamSimulator.SECOND);
     sim.pauseDisk(pause.toNanos());
-    sim.run(pause.toNanos() + 40 * SimStreams.SECOND);
+    sim.run(pause.toNanos() + 40 * ObjectStreamSimulator.SECOND);
     answered[0] = 0;
-    sim.run(40 * SimStreams.SECOND);
+    sim.run(40 * ObjectStreamSimulator.SECOND);
     assertThat(all).as("a slow OSD is not a dead one").allMatch(c -> c.connections() == 1);
     return answered[0] / 4_000.0;
   }
 
-  private static void read(SimStreams sim, SimStreamClient client, long[] answered) {
+  private static void read(ObjectStreamSimulator sim, SimStreamClient client, long[] answered) {
     client.transfer(
         new ObjectRequest(ObjectRequest.Kind.READ, FILE, 1, 0, 16, 0, 1),
         MemorySegment.ofArray(new byte[16]),
@@ -193,9 +204,13 @@ final class StreamSimTest {
 
   @Test
   void answersKeepUpWithTheDiskUnderAnyLoad() {
-    assertThat(goodput(Rules.ALL, 7, Duration.ofSeconds(6))).isGreaterThan(0.95);
-    assertThat(goodput(Rules.ALL, 40, Duration.ofSeconds(6))).isGreaterThan(0.95);
-    assertThat(goodput(Rules.without(Rules.Rule.DEADLINE), 40, Duration.ofSeconds(6)))
+    assertThat(goodput(StreamSafetyRules.ALL, 7, Duration.ofSeconds(6))).isGreaterThan(0.95);
+    assertThat(goodput(StreamSafetyRules.ALL, 40, Duration.ofSeconds(6))).isGreaterThan(0.95);
+    assertThat(
+            goodput(
+                StreamSafetyRules.without(StreamSafetyRules.Rule.DEADLINE),
+                40,
+                Duration.ofSeconds(6)))
         .isLessThan(0.5);
   }
 }

@@ -40,7 +40,7 @@ final class TailTest {
   }
 
   @Test
-  void whoAsksAgainGetsTheSamePlaceAndALongerOneOnlyWhileNobodyIsBehindIt() {
+  void retryKeepsOffsetAndGrowsOnlyAtEndOfFile() {
     assertThat(append(1, 7, 0, 100)).isZero();
     assertThat(append(1, 7, 0, 100)).isZero();
     assertThat(append(1, 7, 0, 200)).isZero();
@@ -51,7 +51,7 @@ final class TailTest {
   }
 
   @Test
-  void aPlaceIsPromisedUntilItIsWritten() {
+  void rangeStaysReservedUntilWritten() {
     append(1, 1, 0, 100);
     assertThat(append(2, 1, 0, 50)).isEqualTo(100);
     assertThat(tail.isPromised(0, 140, 20)).isTrue();

@@ -16,7 +16,7 @@ final class MetadataDurabilityTest {
   }
 
   @Test
-  void isOneOfTwo() {
+  void parsesBothValues() {
     assertThat(MetadataDurability.of(mrc("durability = always")))
         .isEqualTo(MetadataDurability.ALWAYS);
     assertThat(MetadataDurability.of(mrc("durability = interval")))
@@ -24,7 +24,7 @@ final class MetadataDurabilityTest {
   }
 
   @Test
-  void volumesThatHaveNoneOfTheirOwnKeepTheFormerDefault() {
+  void autoMeansAlwaysForOldVolumesAndIntervalForNew() {
     assertThat(MetadataDurability.of(mrc("durability = auto")))
         .isEqualTo(MetadataDurability.ALWAYS);
     assertThat(MetadataDurability.ofNew(mrc("durability = auto")))
@@ -32,7 +32,7 @@ final class MetadataDurabilityTest {
   }
 
   @Test
-  void anotherValueIsNamedWithItsKey() {
+  void invalidValueErrorNamesSetting() {
     assertThatThrownBy(() -> MetadataDurability.of(mrc("durability = Sometimes")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("troupe.mrc.durability must be auto, always or interval, not Sometimes");
@@ -40,7 +40,7 @@ final class MetadataDurabilityTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"10ms", "1s", "60s"})
-  void intervalsWithinTheBounds(String interval) {
+  void acceptsIntervalsWithinBounds(String interval) {
     Config config = mrc("sync-interval = " + interval);
 
     assertThat(MetadataDurability.syncInterval(config))
@@ -49,7 +49,7 @@ final class MetadataDurabilityTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"0s", "9ms", "61s", "-1s"})
-  void otherIntervalsAreNamedWithTheirKey(String interval) {
+  void invalidIntervalErrorNamesSetting(String interval) {
     Duration wrong = mrc("t = " + interval).getDuration("t");
 
     assertThatThrownBy(() -> MetadataDurability.syncInterval(mrc("sync-interval = " + interval)))

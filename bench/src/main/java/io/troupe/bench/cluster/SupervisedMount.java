@@ -1,6 +1,6 @@
 package io.troupe.bench.cluster;
 
-import io.troupe.fuse.estate.Server;
+import io.troupe.fuse.takeover.MountProcessId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.FutureTask;
@@ -12,25 +12,25 @@ import java.util.concurrent.TimeUnit;
 public final class SupervisedMount {
   private static final long TAKEOVER_SECONDS = 150;
 
-  private final Network.Host host;
+  private final VirtualNetwork.Host host;
   private final Path directory;
   private long killedPid;
 
-  SupervisedMount(Network.Host host, Path directory) {
+  SupervisedMount(VirtualNetwork.Host host, Path directory) {
     this.host = host;
     this.directory = directory;
   }
 
   /** Sends SIGKILL to the process that serves the mount. */
   public void killServer() throws IOException {
-    killedPid = Server.of(directory).pid();
+    killedPid = MountProcessId.of(directory).pid();
     ProcessHandle.of(killedPid).ifPresent(ProcessHandle::destroyForcibly);
   }
 
   /** Waits until a process other than the killed one serves the mount. */
   public void awaitTakeover() throws Exception {
     // The kernel holds the request back until a process answers it.
-    var server = new FutureTask<>(() -> Server.of(directory));
+    var server = new FutureTask<>(() -> MountProcessId.of(directory));
     Thread.ofPlatform().daemon().start(server);
     if (server.get(TAKEOVER_SECONDS, TimeUnit.SECONDS).pid() == killedPid) {
       throw new IllegalStateException("the killed process still serves " + directory);

@@ -1,6 +1,6 @@
 /**
  * A cluster of real processes and mounts for benchmarks, in private network namespaces. Start with
- * {@link io.troupe.bench.cluster.Cluster}. It is cleaned up even if the benchmark is killed.
+ * {@link io.troupe.bench.cluster.BenchCluster}. It is cleaned up even if the benchmark is killed.
  */
 @NullMarked
 package io.troupe.bench.cluster;

@@ -1,9 +1,9 @@
 package io.troupe.bench.engine;
 
-import io.troupe.bench.report.Contest;
-import io.troupe.bench.report.DirectoryOption;
-import io.troupe.bench.report.RunOptions;
-import io.troupe.bench.report.Scratch;
+import io.troupe.bench.report.BenchDirectoryOption;
+import io.troupe.bench.report.BenchRunOptions;
+import io.troupe.bench.report.BenchTempDirectory;
+import io.troupe.bench.report.BenchmarkComparison;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -19,33 +19,34 @@ public final class CommitBench implements Callable<Integer> {
   private static final int THREADS = 8;
   private static final int WINDOW = 256;
 
-  @Mixin private RunOptions options = new RunOptions();
-  @Mixin private DirectoryOption directory = new DirectoryOption();
+  @Mixin private BenchRunOptions options = new BenchRunOptions();
+  @Mixin private BenchDirectoryOption directory = new BenchDirectoryOption();
 
   @Override
   public Integer call() throws Exception {
     Duration limit = options.limit(1);
-    try (Scratch scratch = directory.scratch();
-        RawAppends raw = RawAppends.create(scratch.resolve("raw"));
-        EngineCommits engine = EngineCommits.open(scratch.resolve("engine"))) {
-      Contest contest = new Contest("commit", "append+fdatasync", "engine");
+    try (BenchTempDirectory scratch = directory.scratch();
+        RawAppendBaseline raw = RawAppendBaseline.create(scratch.resolve("raw"));
+        LsmCommitWorkload engine = LsmCommitWorkload.open(scratch.resolve("engine"))) {
+      BenchmarkComparison comparison =
+          new BenchmarkComparison("commit", "append+fdatasync", "engine");
       for (int records : new int[] {1, 10, 100}) {
-        contest.add(
+        comparison.add(
             "1 thread, " + records + (records == 1 ? " record" : " records"),
             () -> raw.oneAtATime(records, limit),
             () -> engine.oneAtATime(records, limit));
       }
       for (int records : new int[] {1, 10, 100}) {
-        contest.add(
+        comparison.add(
             THREADS + " threads, " + records + (records == 1 ? " record" : " records"),
             () -> raw.threads(THREADS, records, limit),
             () -> engine.threads(THREADS, records, limit));
       }
-      contest.add(
+      comparison.add(
           "1 thread, " + WINDOW + " in flight",
           () -> raw.groups(WINDOW, limit),
           () -> engine.window(WINDOW, limit));
-      options.run(contest, true);
+      options.run(comparison, true);
       engine.verifyAll();
     }
     return 0;

@@ -1,9 +1,9 @@
 package io.troupe.bench.engine;
 
-import io.troupe.bench.report.Contest;
-import io.troupe.bench.report.DirectoryOption;
-import io.troupe.bench.report.RunOptions;
-import io.troupe.bench.report.Scratch;
+import io.troupe.bench.report.BenchDirectoryOption;
+import io.troupe.bench.report.BenchRunOptions;
+import io.troupe.bench.report.BenchTempDirectory;
+import io.troupe.bench.report.BenchmarkComparison;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -19,8 +19,8 @@ import picocli.CommandLine.Option;
     description = "Compares the LSM engine's fully cached reads with an in-memory map.",
     mixinStandardHelpOptions = true)
 public final class LookupBench implements Callable<Integer> {
-  @Mixin private RunOptions options = new RunOptions();
-  @Mixin private DirectoryOption directory = new DirectoryOption();
+  @Mixin private BenchRunOptions options = new BenchRunOptions();
+  @Mixin private BenchDirectoryOption directory = new BenchDirectoryOption();
 
   @Option(
       names = "--records",
@@ -31,15 +31,15 @@ public final class LookupBench implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     Duration limit = options.limit(1);
-    try (Scratch scratch = directory.scratch();
-        EngineReads engine = EngineReads.load(scratch.resolve("engine"), records)) {
-      MapReads map = MapReads.load(records);
-      LookupWork inMap = new LookupWork(map, records, limit);
-      LookupWork inEngine = new LookupWork(engine, records, limit);
-      Contest contest = new Contest("lookup", "map", "engine");
-      contest.add("get, random", inMap::gets, inEngine::gets);
-      contest.add("scan", inMap::scan, inEngine::scan);
-      options.run(contest, true);
+    try (BenchTempDirectory scratch = directory.scratch();
+        LsmLookupTarget engine = LsmLookupTarget.load(scratch.resolve("engine"), records)) {
+      MapLookupBaseline map = MapLookupBaseline.load(records);
+      LookupWorkload inMap = new LookupWorkload(map, records, limit);
+      LookupWorkload inEngine = new LookupWorkload(engine, records, limit);
+      BenchmarkComparison comparison = new BenchmarkComparison("lookup", "map", "engine");
+      comparison.add("get, random", inMap::gets, inEngine::gets);
+      comparison.add("scan", inMap::scan, inEngine::scan);
+      options.run(comparison, true);
     }
     return 0;
   }

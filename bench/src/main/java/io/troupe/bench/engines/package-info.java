@@ -1,8 +1,9 @@
 /**
- * Compares the LSM engine with other engines. {@link io.troupe.bench.engines.EnginesBench} starts a
- * process for each workload and engine ({@link io.troupe.bench.engines.Child}), so that
- * measurements share neither memory nor compiled code. A {@link io.troupe.bench.engines.Work} uses
- * engines only through {@link io.troupe.bench.engines.Engine}.
+ * Compares the LSM engine with other engines. {@link io.troupe.bench.engines.EngineComparisonBench}
+ * starts a process for each workload and engine ({@link
+ * io.troupe.bench.engines.WorkloadProcessMain}), so that measurements share neither memory nor
+ * compiled code. A {@link io.troupe.bench.engines.EngineWorkload} uses engines only through {@link
+ * io.troupe.bench.engines.BenchKeyValueStore}.
  */
 @NullMarked
 package io.troupe.bench.engines;

@@ -1,7 +1,7 @@
 package io.troupe.bench.leases;
 
-import io.troupe.bench.report.Contest;
-import io.troupe.bench.report.RunOptions;
+import io.troupe.bench.report.BenchRunOptions;
+import io.troupe.bench.report.BenchmarkComparison;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
             + " messages without any logic.",
     mixinStandardHelpOptions = true)
 public final class LeasesBench implements Callable<Integer> {
-  @Mixin private RunOptions options = new RunOptions();
+  @Mixin private BenchRunOptions options = new BenchRunOptions();
 
   @Option(
       names = "--cells",
@@ -37,22 +37,23 @@ public final class LeasesBench implements Callable<Integer> {
   public Integer call() throws Exception {
     System.setProperty("troupe.log.level", System.getProperty("troupe.log.level", "WARN"));
     Duration limit = options.limit(2);
-    Trio trio = new Trio(leaseSeconds, cells);
-    try (BareActors bare = new BareActors();
-        LeaseActors negotiating = new LeaseActors("negotiating", trio);
-        LeaseActors keeping = new LeaseActors("keeping", trio)) {
-      Contest contest = new Contest("leases", "bare actors", "protocol", "lease actors");
-      contest.add(
+    LeaseBenchConfig leaseBenchConfig = new LeaseBenchConfig(leaseSeconds, cells);
+    try (ActorMessagingBaseline bare = new ActorMessagingBaseline();
+        LeaseActorWorkload negotiating = new LeaseActorWorkload("negotiating", leaseBenchConfig);
+        LeaseActorWorkload keeping = new LeaseActorWorkload("keeping", leaseBenchConfig)) {
+      BenchmarkComparison comparison =
+          new BenchmarkComparison("leases", "bare actors", "protocol", "lease actors");
+      comparison.add(
           "won and given back",
           () -> bare.negotiate(limit),
-          () -> BareProtocol.negotiate(trio, limit),
+          () -> LeaseStateMachineWorkload.negotiate(leaseBenchConfig, limit),
           () -> negotiating.negotiate(limit));
-      contest.add(
+      comparison.add(
           cells + " leases of " + leaseSeconds + " s",
-          () -> bare.keep(trio, limit),
-          () -> BareProtocol.keep(trio, limit),
-          () -> keeping.keep(limit));
-      options.run(contest, true);
+          () -> bare.measureRenewals(leaseBenchConfig, limit),
+          () -> LeaseStateMachineWorkload.measureRenewals(leaseBenchConfig, limit),
+          () -> keeping.measureRenewals(limit));
+      options.run(comparison, true);
     }
     return 0;
   }

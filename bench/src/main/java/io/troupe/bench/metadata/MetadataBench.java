@@ -2,11 +2,11 @@ package io.troupe.bench.metadata;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
-import io.troupe.bench.report.Contest;
-import io.troupe.bench.report.DirectoryOption;
-import io.troupe.bench.report.RunOptions;
-import io.troupe.bench.report.Scratch;
-import io.troupe.node.config.Configuration;
+import io.troupe.bench.report.BenchDirectoryOption;
+import io.troupe.bench.report.BenchRunOptions;
+import io.troupe.bench.report.BenchTempDirectory;
+import io.troupe.bench.report.BenchmarkComparison;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import java.time.Duration;
@@ -30,37 +30,38 @@ import picocli.CommandLine.Mixin;
 public final class MetadataBench implements Callable<Integer> {
   private static final int[] IN_FLIGHT = {1, 4, 64};
 
-  @Mixin private RunOptions options = new RunOptions();
-  @Mixin private DirectoryOption directory = new DirectoryOption();
+  @Mixin private BenchRunOptions options = new BenchRunOptions();
+  @Mixin private BenchDirectoryOption directory = new BenchDirectoryOption();
 
   @Override
   public Integer call() throws Exception {
     // Keep the node's lifecycle log lines out of the output.
     System.setProperty("troupe.log.level", System.getProperty("troupe.log.level", "WARN"));
     Duration limit = options.limit(0.4);
-    try (Scratch scratch = directory.scratch();
-        EngineLimit engine = EngineLimit.open(scratch.resolve("engine"));
+    try (BenchTempDirectory scratch = directory.scratch();
+        MetadataEngineBaseline engine = MetadataEngineBaseline.open(scratch.resolve("engine"));
         NodeRuntime node = NodeRuntime.start(node(scratch))) {
-      Contest contest = new Contest("metadata", "engine alone", "Volume");
+      BenchmarkComparison comparison =
+          new BenchmarkComparison("metadata", "engine alone", "Volume");
       for (int inFlight : IN_FLIGHT) {
-        VolumeFiles in = VolumeFiles.of(node.client(), inFlight, limit);
+        VolumeMetadataWorkload in = VolumeMetadataWorkload.of(node.client(), inFlight, limit);
         String suffix = ", " + inFlight + " in flight";
-        contest.add("create" + suffix, () -> engine.commits(inFlight, limit), in::create);
-        contest.add("stat" + suffix, () -> engine.gets(limit), in::stat);
-        contest.add("rename" + suffix, () -> engine.commits(inFlight, limit), in::rename);
-        contest.add("unlink" + suffix, () -> engine.commits(inFlight, limit), in::unlink);
+        comparison.add("create" + suffix, () -> engine.commits(inFlight, limit), in::create);
+        comparison.add("stat" + suffix, () -> engine.gets(limit), in::stat);
+        comparison.add("rename" + suffix, () -> engine.commits(inFlight, limit), in::rename);
+        comparison.add("unlink" + suffix, () -> engine.commits(inFlight, limit), in::unlink);
       }
-      options.run(contest, true);
+      options.run(comparison, true);
     }
     return 0;
   }
 
-  private static NodeOptions node(Scratch scratch) {
+  private static NodeOptions node(BenchTempDirectory scratch) {
     return new NodeOptions(
         EnumSet.allOf(Role.class),
         scratch.resolve("node"),
         List.of(),
-        Configuration.load(
+        ConfigurationLoader.load(
             Optional.empty(),
             Map.of("troupe.node.port", "0", "troupe.security", "none"),
             ConfigFactory.empty()));

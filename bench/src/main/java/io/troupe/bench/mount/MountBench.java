@@ -1,8 +1,8 @@
 package io.troupe.bench.mount;
 
-import io.troupe.bench.report.Contest;
-import io.troupe.bench.report.RunOptions;
-import io.troupe.bench.report.Scratch;
+import io.troupe.bench.report.BenchRunOptions;
+import io.troupe.bench.report.BenchTempDirectory;
+import io.troupe.bench.report.BenchmarkComparison;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
             + " As root, it drops the kernel's caches before cold measurements.",
     mixinStandardHelpOptions = true)
 public final class MountBench implements Callable<Integer> {
-  @Mixin private RunOptions options = new RunOptions();
+  @Mixin private BenchRunOptions options = new BenchRunOptions();
 
   @Option(
       names = "--ours",
@@ -58,30 +58,35 @@ public final class MountBench implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     Duration limit = options.limit(1);
-    try (Scratch a = Scratch.in(peer);
-        Scratch b = Scratch.in(ours)) {
-      Caches caches = Caches.of(warm);
-      BigFile theirs = new BigFile(a.resolve("big"), mebibytes, caches);
-      BigFile mine = new BigFile(b.resolve("big"), mebibytes, caches);
-      Contest contest = new Contest("mount", "peer", "ours");
-      String cold = caches.label();
-      contest.add("write, 1 MiB calls, fsync", theirs::write, mine::write);
-      contest.add("read, 1 MiB calls, " + cold, theirs::read, mine::read);
-      contest.add(
+    try (BenchTempDirectory a = BenchTempDirectory.in(peer);
+        BenchTempDirectory b = BenchTempDirectory.in(ours)) {
+      KernelCacheDropper kernelCacheDropper = KernelCacheDropper.of(warm);
+      LargeFileWorkload theirs =
+          new LargeFileWorkload(a.resolve("big"), mebibytes, kernelCacheDropper);
+      LargeFileWorkload mine =
+          new LargeFileWorkload(b.resolve("big"), mebibytes, kernelCacheDropper);
+      BenchmarkComparison comparison = new BenchmarkComparison("mount", "peer", "ours");
+      String cold = kernelCacheDropper.label();
+      comparison.add("write, 1 MiB calls, fsync", theirs::write, mine::write);
+      comparison.add("read, 1 MiB calls, " + cold, theirs::read, mine::read);
+      comparison.add(
           "4 KiB write + fsync", () -> theirs.smallWrites(limit), () -> mine.smallWrites(limit));
       for (int threads : new int[] {1, 4}) {
-        ManyFiles there =
-            new ManyFiles(a.resolve("many-" + threads), threads, files, limit, caches);
-        ManyFiles here = new ManyFiles(b.resolve("many-" + threads), threads, files, limit, caches);
+        CreateStatUnlinkWorkload there =
+            new CreateStatUnlinkWorkload(
+                a.resolve("many-" + threads), threads, files, limit, kernelCacheDropper);
+        CreateStatUnlinkWorkload here =
+            new CreateStatUnlinkWorkload(
+                b.resolve("many-" + threads), threads, files, limit, kernelCacheDropper);
         String suffix = threads == 1 ? ", 1 thread" : ", " + threads + " threads";
-        contest.add("create" + suffix, there::create, here::create);
-        contest.add("stat, " + cold + suffix, there::stat, here::stat);
-        contest.add("unlink" + suffix, there::unlink, here::unlink);
+        comparison.add("create" + suffix, there::create, here::create);
+        comparison.add("stat, " + cold + suffix, there::stat, here::stat);
+        comparison.add("unlink" + suffix, there::unlink, here::unlink);
       }
-      SmallTree untarThere = new SmallTree(a.resolve("tree"), tree, limit);
-      SmallTree untarHere = new SmallTree(b.resolve("tree"), tree, limit);
-      contest.add("tree of small files", untarThere::unpack, untarHere::unpack);
-      options.run(contest, false);
+      UntarWorkload untarThere = new UntarWorkload(a.resolve("tree"), tree, limit);
+      UntarWorkload untarHere = new UntarWorkload(b.resolve("tree"), tree, limit);
+      comparison.add("tree of small files", untarThere::unpack, untarHere::unpack);
+      options.run(comparison, false);
     }
     return 0;
   }

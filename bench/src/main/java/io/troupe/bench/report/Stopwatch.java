@@ -21,7 +21,7 @@ public final class Stopwatch {
   }
 
   /** Whether to run another operation. The first always runs, so that every pass has a result. */
-  public boolean goesOn() {
+  public boolean shouldContinue() {
     return count == 0 || (count < nanos.length && System.nanoTime() - begun < limitNanos);
   }
 

@@ -1,12 +1,12 @@
 package io.troupe.bench.stream;
 
-import io.troupe.actors.security.Bearer;
-import io.troupe.actors.security.Key;
-import io.troupe.actors.security.Mode;
-import io.troupe.actors.security.Security;
-import io.troupe.bench.report.Contest;
-import io.troupe.bench.report.RunOptions;
-import io.troupe.node.keys.Authority;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.security.SecurityMode;
+import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.security.TlsCredentials;
+import io.troupe.bench.report.BenchRunOptions;
+import io.troupe.bench.report.BenchmarkComparison;
+import io.troupe.node.keys.CertificateAuthority;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,7 +26,7 @@ public final class StreamBench implements Callable<Integer> {
   private static final int SMALL = 4 << 10;
   private static final int LARGE = 1 << 20;
 
-  @Mixin private RunOptions options = new RunOptions();
+  @Mixin private BenchRunOptions options = new BenchRunOptions();
 
   @Option(
       names = "--shm",
@@ -37,35 +37,38 @@ public final class StreamBench implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     Duration limit = options.limit(0.8);
-    try (TcpPair tcp = TcpPair.open();
-        ObjectServer server = ObjectServer.start(shared, Security.NONE);
-        ObjectServer closed = ObjectServer.start(shared, Security.of(Mode.TLS, key()));
-        ObjectPair ipc = ObjectPair.overIpc(server);
-        ObjectPair udp = ObjectPair.overUdp(server);
-        ObjectPair tls = ObjectPair.overUdp(closed)) {
-      Contest contest = new Contest("stream", "TCP", "IPC", "UDP", "UDP with TLS");
-      for (Exchange.Kind kind : Exchange.Kind.values()) {
+    try (LoopbackTcpBaseline tcp = LoopbackTcpBaseline.open();
+        ObjectStreamBenchServer server = ObjectStreamBenchServer.start(shared, TlsContext.NONE);
+        ObjectStreamBenchServer secured =
+            ObjectStreamBenchServer.start(shared, TlsContext.of(SecurityMode.TLS, key()));
+        ObjectStreamBenchClient ipc = ObjectStreamBenchClient.overIpc(server);
+        ObjectStreamBenchClient udp = ObjectStreamBenchClient.overUdp(server);
+        ObjectStreamBenchClient tls = ObjectStreamBenchClient.overUdp(secured)) {
+      BenchmarkComparison comparison =
+          new BenchmarkComparison("stream", "TCP", "IPC", "UDP", "UDP with TLS");
+      for (BenchTransport.Kind kind : BenchTransport.Kind.values()) {
         String verb = kind.name().toLowerCase(java.util.Locale.ROOT);
-        contest.add(
+        comparison.add(
             verb + " 4 KiB",
-            () -> Exchange.latency(tcp, kind, SMALL, limit),
-            () -> Exchange.latency(ipc, kind, SMALL, limit),
-            () -> Exchange.latency(udp, kind, SMALL, limit),
-            () -> Exchange.latency(tls, kind, SMALL, limit));
-        contest.add(
+            () -> BenchTransport.latency(tcp, kind, SMALL, limit),
+            () -> BenchTransport.latency(ipc, kind, SMALL, limit),
+            () -> BenchTransport.latency(udp, kind, SMALL, limit),
+            () -> BenchTransport.latency(tls, kind, SMALL, limit));
+        comparison.add(
             verb + " 1 MiB",
-            () -> Exchange.throughput(tcp, kind, LARGE, limit),
-            () -> Exchange.throughput(ipc, kind, LARGE, limit),
-            () -> Exchange.throughput(udp, kind, LARGE, limit),
-            () -> Exchange.throughput(tls, kind, LARGE, limit));
+            () -> BenchTransport.throughput(tcp, kind, LARGE, limit),
+            () -> BenchTransport.throughput(ipc, kind, LARGE, limit),
+            () -> BenchTransport.throughput(udp, kind, LARGE, limit),
+            () -> BenchTransport.throughput(tls, kind, LARGE, limit));
       }
-      options.run(contest, true);
+      options.run(comparison, true);
     }
     return 0;
   }
 
-  private static Key key() {
+  private static TlsCredentials key() {
     Instant now = Instant.now();
-    return Authority.found(now).issue(Bearer.fresh("bench", Set.of()), now, Duration.ofDays(1));
+    return CertificateAuthority.generate(now)
+        .issue(CertificateSubject.withNewId("bench", Set.of()), now, Duration.ofDays(1));
   }
 }

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer serializer)
     implements BacklogShelf, BacklogFile.Codec {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogDirectory.class);
-  private static final Duration KEPT_EMPTY = Duration.ofDays(1);
+  private static final Duration EMPTY_FILE_RETENTION = Duration.ofDays(1);
   private static final String PREFIX = "troupe-backlog-";
   private static final Pattern NAME =
       Pattern.compile(PREFIX + "(.{36})-([0-9]{1,4})-.*-([0-9a-f]+)");
@@ -52,13 +52,13 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
    * Marks this process's files. It must not probe them, because closing any descriptor of a file
    * releases the process's locks on it.
    */
-  private static final String PROCESS =
+  private static final String PROCESS_TAG =
       "-%d-%d-"
           .formatted(
               ProcessHandle.current().pid(),
               ProcessHandle.current().info().startInstant().map(Instant::toEpochMilli).orElse(0L));
 
-  private record Locked(Path path, FileChannel channel, int partition, BacklogFile file)
+  private record LockedEntry(Path path, FileChannel channel, int partition, BacklogFile file)
       implements Entry {
     @Override
     public void putBack() {
@@ -102,10 +102,11 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
   @Override
   public Optional<Entry> begin(int partition, long holder) {
     Path path =
-        directory.resolve(PREFIX + volume + "-" + partition + PROCESS + Long.toHexString(holder));
+        directory.resolve(
+            PREFIX + volume + "-" + partition + PROCESS_TAG + Long.toHexString(holder));
     try {
       Files.createDirectories(directory);
-      return Optional.of(make(path, partition, holder));
+      return Optional.of(createFile(path, partition, holder));
     } catch (IOException e) {
       LOG.warn(
           "file={} event=no-backlog cause=\"{}\" effect=\"each change waits for the MRC\"",
@@ -116,7 +117,7 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
   }
 
   /** Fills the file with zeros first: on a full disk, a store into a mapped hole would crash. */
-  private Locked make(Path path, int partition, long holder) throws IOException {
+  private LockedEntry createFile(Path path, int partition, long holder) throws IOException {
     FileChannel channel =
         FileChannel.open(
             path,
@@ -128,7 +129,8 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
       for (ByteBuffer zeros = ByteBuffer.allocate(BacklogFile.BYTES); zeros.hasRemaining(); ) {
         channel.write(zeros);
       }
-      return new Locked(path, channel, partition, BacklogFile.begin(map(channel), this, holder));
+      return new LockedEntry(
+          path, channel, partition, BacklogFile.begin(map(channel), this, holder));
     } catch (IOException e) {
       Files.deleteIfExists(path);
       channel.close();
@@ -144,7 +146,7 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
   public List<Entry> abandoned(OptionalLong dead) {
     List<Entry> found = new ArrayList<>();
     try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, PREFIX + "*")) {
-      all.forEach(path -> take(path, dead).ifPresent(found::add));
+      all.forEach(path -> tryAdopt(path, dead).ifPresent(found::add));
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (IOException | DirectoryIteratorException e) {
@@ -153,10 +155,10 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
     return found;
   }
 
-  private Optional<Entry> take(Path path, OptionalLong dead) {
+  private Optional<Entry> tryAdopt(Path path, OptionalLong dead) {
     Matcher name = NAME.matcher(String.valueOf(path.getFileName()));
     try {
-      if (!name.matches() || name.group().contains(PROCESS) || !isOfThisUser(path)) {
+      if (!name.matches() || name.group().contains(PROCESS_TAG) || !isOwnedByCurrentUser(path)) {
         return Optional.empty();
       }
       FileChannel channel =
@@ -170,13 +172,13 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
             dead.isPresent() && name.group(3).equals(Long.toHexString(dead.getAsLong()));
         // A short file may be new, and about to be locked by its creator.
         if (channel.size() == BacklogFile.BYTES && (channel.tryLock() != null || isDead)) {
-          Locked left =
-              new Locked(
+          LockedEntry entry =
+              new LockedEntry(
                   path,
                   channel,
                   Integer.parseInt(name.group(2)),
                   new BacklogFile(map(channel), this));
-          taken = sortOut(left, name.group(1).equals(volume.toString()));
+          taken = adoptOrDiscard(entry, name.group(1).equals(volume.toString()));
         }
         return taken;
       } finally {
@@ -192,37 +194,38 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
     }
   }
 
-  private static boolean isOfThisUser(Path path) throws IOException {
+  private static boolean isOwnedByCurrentUser(Path path) throws IOException {
     return Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
         && Files.getAttribute(path, "unix:uid", LinkOption.NOFOLLOW_LINKS)
             .equals((int) new UnixSystem().getUid());
   }
 
-  private static Optional<Entry> sortOut(Locked left, boolean isOfThisVolume) throws IOException {
+  private static Optional<Entry> adoptOrDiscard(LockedEntry entry, boolean isOfThisVolume)
+      throws IOException {
     Instant oldest = Instant.now().minus(Deferred.KEPT);
-    BacklogFile file = left.file();
+    BacklogFile file = entry.file();
 
-    if (file.isOfLaterVersion()) {
+    if (file.hasNewerFormat()) {
       LOG.warn(
           "file={} event=backlog-of-later-version advice=\"mount the volume with that version\"",
-          left.path());
+          entry.path());
       return Optional.empty();
     }
-    if (!file.isEmpty() && (!file.isOfThisBoot() || file.isOlderThan(oldest))) {
+    if (!file.isEmpty() && (!file.isFromCurrentBoot() || file.isOlderThan(oldest))) {
       LOG.warn(
           "file={} event=backlog-dropped effect=\"the unflushed metadata changes of an earlier mount are lost\"",
-          left.path());
+          entry.path());
       file.clear();
     }
     if (isOfThisVolume) {
-      return Optional.of(left);
+      return Optional.of(entry);
     }
     // The next mount of that volume needs the file to release the holder's exclusive delegations.
     if (file.isEmpty()
-        && Files.getLastModifiedTime(left.path())
+        && Files.getLastModifiedTime(entry.path())
             .toInstant()
-            .isBefore(Instant.now().minus(KEPT_EMPTY))) {
-      left.close(true);
+            .isBefore(Instant.now().minus(EMPTY_FILE_RETENTION))) {
+      entry.close(true);
     }
     return Optional.empty();
   }

@@ -1,7 +1,7 @@
 package io.troupe.gateway.backlog;
 
 import io.troupe.actors.delegation.Deferred;
-import io.troupe.actors.id.Boot;
+import io.troupe.actors.id.BootId;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.VarHandle;
@@ -47,7 +47,7 @@ public final class BacklogFile {
    *
    * @param end the position of the next record
    */
-  record Noted(long number, Deferred change, long end) {}
+  record LoggedChange(long number, Deferred change, long end) {}
 
   private final MemorySegment memory;
   private final MemorySegment ring;
@@ -61,7 +61,7 @@ public final class BacklogFile {
 
   /** Initializes a backlog in zero-filled memory. */
   public static BacklogFile begin(MemorySegment memory, Codec codec, long holder) {
-    WORD.setRelease(memory, (long) BOOT, Boot.ID);
+    WORD.setRelease(memory, (long) BOOT, BootId.ID);
     WORD.setRelease(memory, (long) HOLDER, holder);
     WORD.setRelease(memory, 0L, FORMAT);
     return new BacklogFile(memory, codec);
@@ -71,13 +71,13 @@ public final class BacklogFile {
     return memory.get(ValueLayout.JAVA_LONG, at);
   }
 
-  boolean isOfLaterVersion() {
+  boolean hasNewerFormat() {
     return word(0) > FORMAT;
   }
 
   /** Returns false after a reboot, when only parts of the file may have reached the disk. */
-  boolean isOfThisBoot() {
-    return word(BOOT) == Boot.ID;
+  boolean isFromCurrentBoot() {
+    return word(BOOT) == BootId.ID;
   }
 
   long holder() {
@@ -85,7 +85,7 @@ public final class BacklogFile {
   }
 
   boolean isOlderThan(Instant moment) {
-    return all().stream().allMatch(noted -> noted.change().at().toInstant().isBefore(moment));
+    return readAll().stream().allMatch(logged -> logged.change().at().toInstant().isBefore(moment));
   }
 
   boolean isEmpty() {
@@ -97,7 +97,7 @@ public final class BacklogFile {
    *
    * @param before runs before the record is written, if it fits
    */
-  Optional<Noted> add(long number, Deferred change, Runnable before) {
+  Optional<LoggedChange> add(long number, Deferred change, Runnable before) {
     byte[] encoded = codec.encode(change);
     byte[] bytes =
         ByteBuffer.allocate(RECORD_HEADER + encoded.length)
@@ -115,7 +115,7 @@ public final class BacklogFile {
     MemorySegment.copy(bytes, 0, ring, ValueLayout.JAVA_BYTE, at, first);
     MemorySegment.copy(bytes, first, ring, ValueLayout.JAVA_BYTE, 0, bytes.length - first);
     WORD.setRelease(memory, (long) END, end);
-    return Optional.of(new Noted(number, change, end));
+    return Optional.of(new LoggedChange(number, change, end));
   }
 
   void clear() {
@@ -123,17 +123,17 @@ public final class BacklogFile {
   }
 
   /** Removes the record and all earlier ones. */
-  void remove(Noted last) {
+  void removeThrough(LoggedChange last) {
     WORD.setRelease(memory, (long) BEGIN, last.end());
   }
 
-  List<Noted> all() {
-    List<Noted> all = new ArrayList<>();
+  List<LoggedChange> readAll() {
+    List<LoggedChange> all = new ArrayList<>();
     for (long at = word(BEGIN); at < word(END); at = all.getLast().end()) {
       ByteBuffer header = ByteBuffer.wrap(read(at, RECORD_HEADER));
       int length = header.getInt();
       all.add(
-          new Noted(
+          new LoggedChange(
               header.getLong(),
               codec.decode(read(at + RECORD_HEADER, length)),
               at + RECORD_HEADER + length));

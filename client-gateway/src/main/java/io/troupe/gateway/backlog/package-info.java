@@ -4,7 +4,7 @@
  * cache ({@link io.troupe.gateway.delegation.Forecast}), appends the change to a queue (the
  * backlog) in a file that survives the process, and flushes the queue in order, in batches. Any
  * other MRC request waits for the changes that it depends on. Start at {@link
- * io.troupe.gateway.backlog.ChangeCalls}.
+ * io.troupe.gateway.backlog.MetadataChangeRouter}.
  */
 @NullMarked
 package io.troupe.gateway.backlog;

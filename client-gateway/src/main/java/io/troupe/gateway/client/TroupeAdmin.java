@@ -23,7 +23,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
-import io.troupe.gateway.fs.Features;
+import io.troupe.gateway.fs.VolumeFeatureSwitch;
 import io.troupe.gateway.io.AwakeClock;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.Timer;
@@ -41,7 +41,7 @@ import java.util.concurrent.CompletionStage;
  */
 public final class TroupeAdmin implements AutoCloseable {
   /** How long an MRC may take to describe a root directory. */
-  private static final Duration ROOT_LIMIT = Duration.ofSeconds(5);
+  private static final Duration DESCRIBE_ROOT_TIMEOUT = Duration.ofSeconds(5);
 
   private final ClusterPort cluster;
   private final Config config;
@@ -64,10 +64,11 @@ public final class TroupeAdmin implements AutoCloseable {
    * @param config overrides the default settings
    */
   public static TroupeAdmin connect(String address, Config config) {
-    JvmOptions.check();
-    Config complete = Defaults.complete(config);
+    JvmOptionsCheck.check();
+    Config complete = ClientConfigLoader.complete(config);
     GatewaySettings settings = GatewaySettings.of(complete.getConfig("troupe.gateway"));
-    Remote remote = Remote.connect(address, complete, settings, false);
+    RemoteClusterConnection remote =
+        RemoteClusterConnection.connect(address, complete, settings, false);
     return new TroupeAdmin(remote.port(), complete, remote.links().clock(), remote::close);
   }
 
@@ -84,15 +85,15 @@ public final class TroupeAdmin implements AutoCloseable {
    */
   public CompletionStage<VolumeRecord> createVolume(
       String name, VolumePolicy policy, OptionalInt metadataReplicas, int partitions) {
-    VolumeCreation.Request request =
+    RetryingVolumeCreator.Request request =
         (view, id) -> {
-          ReplicaDefaults defaults = ReplicaDefaults.of(config);
+          DefaultReplicaCounts defaults = DefaultReplicaCounts.of(config);
           VolumePolicy decided = policy.withReplicas(defaults.dataReplicas(policy, view));
           int metadata = metadataReplicas.orElseGet(() -> defaults.metadataReplicas(policy, view));
           return cluster.askDirectory(
               r -> new DirectoryCommand.CreateVolume(name, decided, metadata, partitions, r, id));
         };
-    return unwrap(new VolumeCreation(cluster::refresh, request, clock::nanos).run());
+    return unwrap(new RetryingVolumeCreator(cluster::refresh, request, clock::nanos).run());
   }
 
   /**
@@ -102,7 +103,7 @@ public final class TroupeAdmin implements AutoCloseable {
    */
   public CompletionStage<Integer> rootReplicas(VolumeRecord volume) {
     CompletionStage<Result<FileDescription>> root =
-        new Retry(Timer.ofCommonPool(clock), ROOT_LIMIT)
+        new Retry(Timer.ofCommonPool(clock), DESCRIBE_ROOT_TIMEOUT)
             .whileUnanswered(
                 () ->
                     cluster.askVolume(
@@ -132,7 +133,8 @@ public final class TroupeAdmin implements AutoCloseable {
   public CompletionStage<Done> changeAudit(String volume, boolean isOn) {
     return unwrap(
         freshView()
-            .thenCompose(view -> Features.change(cluster, volume, VolumeFeature.AUDIT, isOn)));
+            .thenCompose(
+                view -> VolumeFeatureSwitch.change(cluster, volume, VolumeFeature.AUDIT, isOn)));
   }
 
   /** See {@link TroupeClient#removeVolume(String)}. */
@@ -197,7 +199,7 @@ public final class TroupeAdmin implements AutoCloseable {
   }
 
   CompletionStage<DirectoryView> freshView() {
-    return ViewRefresh.of(cluster::refresh, Timer.ofCommonPool(clock));
+    return ClusterViewFetcher.fetch(cluster::refresh, Timer.ofCommonPool(clock));
   }
 
   @Override

@@ -29,28 +29,28 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.backlog.BacklogDirectory;
 import io.troupe.gateway.backlog.BacklogShelf;
-import io.troupe.gateway.content.KeptMemory;
+import io.troupe.gateway.content.WriteMemoryBudget;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.io.AwakeClock;
+import io.troupe.gateway.io.BackgroundTaskGuard;
 import io.troupe.gateway.io.BatchingIo;
-import io.troupe.gateway.io.BoundedIo;
-import io.troupe.gateway.io.Guarded;
+import io.troupe.gateway.io.CapabilityPresentingIo;
+import io.troupe.gateway.io.FileDataLocator;
 import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.ObjectIo;
+import io.troupe.gateway.io.ObjectStreamIo;
 import io.troupe.gateway.io.Retry;
-import io.troupe.gateway.io.ShowingIo;
-import io.troupe.gateway.io.StreamedIo;
 import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.io.ThrottledObjectIo;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.io.Whereabouts;
 import io.troupe.gateway.journal.JournalDirectory;
 import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.MemberPort;
+import io.troupe.gateway.ports.InNodeRpcClient;
 import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.session.Session;
+import io.troupe.gateway.session.SessionEventActor;
+import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.Registry;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -86,17 +86,17 @@ public final class TroupeClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TroupeClient.class);
 
   /** How long a close waits for the MRCs to end its sessions. */
-  private static final Duration END_LIMIT = Duration.ofSeconds(3);
+  private static final Duration END_SESSIONS_TIMEOUT = Duration.ofSeconds(3);
 
   /**
    * A file system's previous session, kept until its open files have been reported under the new
    * one.
    */
-  private record Former(VolumeFileSystem fs, ActorRef<SessionEvent> session) {}
+  private record ReplacedSession(VolumeFileSystem fs, ActorRef<SessionEvent> session) {}
 
   private final ActorSystem<?> system;
-  private final Optional<Remote> outside;
-  private final Optional<RemoteSessions> sessions;
+  private final Optional<RemoteClusterConnection> remote;
+  private final Optional<SessionHeartbeatSender> sessions;
   private final AwakeClock clock;
   private final ClusterPort cluster;
   private final TroupeAdmin admin;
@@ -106,54 +106,54 @@ public final class TroupeClient implements AutoCloseable {
   private final Mrc relaxedMrc;
   private final Retry retry;
   private final StripedIo io;
-  private final KeptMemory unsynced;
+  private final WriteMemoryBudget unsynced;
   private final HeldCapabilities capabilities;
   private volatile CompletableFuture<?> sessionsEnded = CompletableFuture.completedFuture(true);
 
   /** The open file systems and their sessions. */
   private final Map<VolumeFileSystem, ActorRef<SessionEvent>> open = new ConcurrentHashMap<>();
 
-  private final List<Former> formers = new CopyOnWriteArrayList<>();
+  private final List<ReplacedSession> replacedSessions = new CopyOnWriteArrayList<>();
   private final Cancellable reporter;
 
   private TroupeClient(
       ActorSystem<?> system,
-      Optional<Remote> outside,
+      Optional<RemoteClusterConnection> remote,
       ClusterPort cluster,
       GatewaySettings settings) {
     Config config = system.settings().config();
     MetadataDurability durability = MetadataDurability.of(config.getConfig("troupe.mrc"));
     this.system = system;
-    this.outside = outside;
-    this.sessions = outside.map(o -> new RemoteSessions(system, o.links()));
+    this.remote = remote;
+    this.sessions = remote.map(o -> new SessionHeartbeatSender(system, o.links()));
     this.cluster = cluster;
     this.reportInterval = settings.reportInterval();
-    this.streams = ObjectStreamClient.startBesideServers(StreamSettings.of(system));
-    this.clock = outside.map(o -> o.links().clock()).orElseGet(AwakeClock::start);
+    this.streams = ObjectStreamClient.startWithInProcessLinks(StreamSettings.of(system));
+    this.clock = remote.map(o -> o.links().clock()).orElseGet(AwakeClock::start);
     this.admin = new TroupeAdmin(cluster, config, clock, () -> {});
     Timer timer = Timer.of(system, clock);
-    Retry withMrcs =
+    Retry metadataRetry =
         new Retry(timer, settings.metadataTimeout(), settings.metadataTimeout(), settings.isHard());
-    this.mrc = new Mrc(cluster, withMrcs, durability);
-    this.relaxedMrc = Mrc.relaxed(cluster, withMrcs, durability, settings.staleness());
+    this.mrc = new Mrc(cluster, metadataRetry, durability);
+    this.relaxedMrc = Mrc.relaxed(cluster, metadataRetry, durability, settings.staleness());
     this.retry =
         new Retry(timer, settings.contentTimeout(), settings.diskTimeout(), settings.isHard());
     ObjectIo streamed =
         new BatchingIo(
-            new StreamedIo(cluster, streams),
+            new ObjectStreamIo(cluster, streams),
             () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS,
             timer);
     this.capabilities = new HeldCapabilities(cluster, timer);
     this.io =
         new StripedIo(
-            new BoundedIo(
+            new ThrottledObjectIo(
                 cluster.isLimited()
-                    ? new ShowingIo(streamed, cluster, capabilities, timer)
+                    ? new CapabilityPresentingIo(streamed, cluster, capabilities, timer)
                     : streamed,
                 retry,
-                whereabouts(cluster)));
+                fileLocator(cluster)));
     this.unsynced =
-        new KeptMemory(
+        new WriteMemoryBudget(
             Math.min(settings.unsyncedMemoryBytes(), Runtime.getRuntime().maxMemory() / 8),
             settings.contentTimeout(),
             timer);
@@ -169,7 +169,7 @@ public final class TroupeClient implements AutoCloseable {
     }
   }
 
-  private static Whereabouts whereabouts(ClusterPort cluster) {
+  private static FileDataLocator fileLocator(ClusterPort cluster) {
     return file -> {
       CompletionStage<Result<FileDescription>> asked =
           cluster.askVolume(file.partition(), r -> new VolumeCommand.Describe(file.inode(), r));
@@ -187,7 +187,7 @@ public final class TroupeClient implements AutoCloseable {
         .scheduleAtFixedRate(
             reportInterval,
             reportInterval,
-            () -> Guarded.run("report", this::report),
+            () -> BackgroundTaskGuard.run("report", this::report),
             by.executionContext());
   }
 
@@ -208,9 +208,9 @@ public final class TroupeClient implements AutoCloseable {
     return new TroupeClient(
         node,
         Optional.empty(),
-        new MemberPort(
+        new InNodeRpcClient(
             entities,
-            Registry.get(node),
+            DirViewCache.get(node),
             settings.metadataAttempt(),
             settings.requestTimeout(),
             settings.volumeTimeout()),
@@ -229,7 +229,7 @@ public final class TroupeClient implements AutoCloseable {
    * @throws IllegalStateException if the JVM lacks an option, which the message names
    */
   public static TroupeClient connect(String address) {
-    return connect(address, Defaults.load());
+    return connect(address, ClientConfigLoader.load());
   }
 
   /**
@@ -248,19 +248,20 @@ public final class TroupeClient implements AutoCloseable {
    * @throws IllegalStateException if the JVM lacks an option, which the message names
    */
   public static TroupeClient connect(String address, Config config) {
-    JvmOptions.check();
-    Config complete = Defaults.complete(config);
+    JvmOptionsCheck.check();
+    Config complete = ClientConfigLoader.complete(config);
     GatewaySettings settings = GatewaySettings.of(complete.getConfig("troupe.gateway"));
-    Remote outside = Remote.connect(address, complete, settings, true);
+    RemoteClusterConnection remote =
+        RemoteClusterConnection.connect(address, complete, settings, true);
     boolean made = false;
     try {
       TroupeClient client =
-          new TroupeClient(outside.system(), Optional.of(outside), outside.port(), settings);
+          new TroupeClient(remote.system(), Optional.of(remote), remote.port(), settings);
       made = true;
       return client;
     } finally {
       if (!made) {
-        outside.close();
+        remote.close();
       }
     }
   }
@@ -280,41 +281,42 @@ public final class TroupeClient implements AutoCloseable {
             if (!removed) {
               endSession(fs);
             }
-            end(session);
+            stopSessionActor(session);
           } else {
             fs.report();
           }
         });
-    formers.removeIf(
-        former -> {
-          boolean over = former.fs().hasToldOpens();
+    replacedSessions.removeIf(
+        replacedSession -> {
+          boolean over = replacedSession.fs().hasToldOpens();
           if (over) {
-            end(former.session());
+            stopSessionActor(replacedSession.session());
           }
           return over;
         });
-    outside.ifPresent(o -> o.port().refresh());
-    sessions.ifPresent(s -> s.tick(this::renewed));
+    remote.ifPresent(o -> o.port().refresh());
+    sessions.ifPresent(s -> s.tick(this::replaceSessions));
   }
 
   /**
    * Moves the open files to new sessions, after a node without durable sessions has expired the old
    * ones. Those are stopped once all MRCs know of the move.
    */
-  private synchronized void renewed() {
+  private synchronized void replaceSessions() {
     open.replaceAll(
         (fs, former) -> {
           ActorRef<SessionEvent> session = session(fs::heard);
           fs.continueAs(session);
-          formers.add(new Former(fs, former));
+          replacedSessions.add(new ReplacedSession(fs, former));
           return session;
         });
   }
 
   private ActorRef<SessionEvent> session(Consumer<SessionEvent> client) {
     ActorRef<SessionEvent> session =
-        system.systemActorOf(Session.create(client), "session-" + UUID.randomUUID(), Props.empty());
-    sessions.ifPresent(s -> s.began(session));
+        system.systemActorOf(
+            SessionEventActor.create(client), "session-" + UUID.randomUUID(), Props.empty());
+    sessions.ifPresent(s -> s.register(session));
     return session;
   }
 
@@ -530,7 +532,7 @@ public final class TroupeClient implements AutoCloseable {
     return new BacklogDirectory(
         directory,
         BacklogDirectory.idFor(volume, cluster.grant()),
-        outside.map(o -> o.links().serializer()).orElseGet(() -> KryoSerializer.of(system)));
+        remote.map(o -> o.links().serializer()).orElseGet(() -> KryoSerializer.of(system)));
   }
 
   /**
@@ -553,8 +555,8 @@ public final class TroupeClient implements AutoCloseable {
         new VolumeFileSystem(
             v.id(), cluster, asked.of(v.id()), io, retry, session, Clock.systemUTC(), unsynced);
     fs.keepCapabilitiesIn(capabilities);
-    if (outside.isEmpty()) {
-      fs.hostedBy(new NodeProcess(Registry.get(system).self(), system.startTime()));
+    if (remote.isEmpty()) {
+      fs.hostedBy(new NodeProcess(DirViewCache.get(system).self(), system.startTime()));
     }
     if (consistency == Consistency.STRICT) {
       fs.offerDelegations();
@@ -569,8 +571,8 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /** Stops the actor of a session. */
-  private void end(ActorRef<SessionEvent> session) {
-    sessions.ifPresent(s -> s.ended(session));
+  private void stopSessionActor(ActorRef<SessionEvent> session) {
+    sessions.ifPresent(s -> s.unregister(session));
     Adapter.toClassic(session)
         .tell(PoisonPill.getInstance(), org.apache.pekko.actor.ActorRef.noSender());
   }
@@ -583,18 +585,18 @@ public final class TroupeClient implements AutoCloseable {
         (fs, session) -> {
           fs.giveUp();
           endSession(fs);
-          end(session);
+          stopSessionActor(session);
         });
     var unused =
         sessionsEnded
             .handle((done, failure) -> true)
-            .completeOnTimeout(false, END_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+            .completeOnTimeout(false, END_SESSIONS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .join();
-    formers.forEach(former -> end(former.session()));
+    replacedSessions.forEach(replacedSession -> stopSessionActor(replacedSession.session()));
     streams.close();
     unsynced.close();
-    sessions.ifPresent(RemoteSessions::close);
-    outside.ifPresent(Remote::close);
+    sessions.ifPresent(SessionHeartbeatSender::close);
+    remote.ifPresent(RemoteClusterConnection::close);
     clock.close();
   }
 }

@@ -74,7 +74,7 @@ public final class TroupeFile implements AutoCloseable {
 
   /** Reads into the segment from its start. */
   public CompletionStage<Integer> read(MemorySegment destination, long offset) {
-    return CallerMemory.readInto(destination, memory -> fs.read(handle, offset, memory))
+    return CallerBufferAdapter.readInto(destination, memory -> fs.read(handle, offset, memory))
         .thenApplyAsync(this::value);
   }
 
@@ -93,7 +93,7 @@ public final class TroupeFile implements AutoCloseable {
 
   /** Writes the whole segment. Durable after a flush. */
   public CompletionStage<Integer> write(MemorySegment source, long offset) {
-    return fs.write(handle, offset, CallerMemory.toWriteFrom(source), false)
+    return fs.write(handle, offset, CallerBufferAdapter.toWriteFrom(source), false)
         .thenApplyAsync(this::value);
   }
 
@@ -114,7 +114,8 @@ public final class TroupeFile implements AutoCloseable {
 
   /** Appends the whole segment, like {@link #append(ByteBuffer)}. */
   public CompletionStage<Long> append(MemorySegment source) {
-    return fs.append(handle, CallerMemory.toWriteFrom(source), false).thenApplyAsync(this::value);
+    return fs.append(handle, CallerBufferAdapter.toWriteFrom(source), false)
+        .thenApplyAsync(this::value);
   }
 
   /** Everything written so far is on stable storage when the stage completes. */
@@ -142,7 +143,7 @@ public final class TroupeFile implements AutoCloseable {
    * and closing it leaves the file open.
    */
   public InputStream inputStream(long offset) {
-    return new FileInput(this, offset);
+    return new ReadAheadInputStream(this, offset);
   }
 
   /**
@@ -153,14 +154,15 @@ public final class TroupeFile implements AutoCloseable {
    */
   public OutputStream outputStream(long offset) {
     AtomicLong next = new AtomicLong(offset);
-    return new FileOutput(
-        FileOutput.PIPELINED,
+    return new PipelinedOutputStream(
+        PipelinedOutputStream.PIPELINED,
         piece -> write(piece, next.getAndAdd(piece.remaining())).thenApply(n -> Done.DONE));
   }
 
   /** Like {@link #outputStream}, but writes with {@link #append(ByteBuffer)}. */
   public OutputStream appendingStream() {
-    return new FileOutput(FileOutput.SERIAL, piece -> append(piece).thenApply(offset -> Done.DONE));
+    return new PipelinedOutputStream(
+        PipelinedOutputStream.SERIAL, piece -> append(piece).thenApply(offset -> Done.DONE));
   }
 
   /**

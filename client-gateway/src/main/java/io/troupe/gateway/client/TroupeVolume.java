@@ -1,6 +1,6 @@
 package io.troupe.gateway.client;
 
-import io.troupe.actors.access.Rights;
+import io.troupe.actors.access.AccessBits;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -21,7 +21,7 @@ import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.fs.VolumeQuotas;
 import io.troupe.gateway.fs.VolumeStatistics;
 import io.troupe.gateway.succession.Memo;
-import io.troupe.gateway.watch.TreeWatch;
+import io.troupe.gateway.watch.DirectoryTreeWatcher;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -79,7 +79,7 @@ public final class TroupeVolume implements AutoCloseable {
 
   /** Completes when all earlier changes are on stable storage. */
   public CompletionStage<Done> sync() {
-    return named("sync", fs.sync());
+    return unwrap("sync", fs.sync());
   }
 
   /**
@@ -104,14 +104,15 @@ public final class TroupeVolume implements AutoCloseable {
         .thenCompose(
             top ->
                 top.isDirectory()
-                    ? TroupeWatch.begin(() -> new TreeWatch(fs.feeds(), top.inode(), cursor))
+                    ? TroupeWatch.begin(
+                        () -> new DirectoryTreeWatcher(fs.feeds(), top.inode(), cursor))
                     : CompletableFuture.failedFuture(
                         new FsException(
                             Errno.ENOTDIR, path + ": only directories can be watched")));
   }
 
   /** A directory, and a name in it that need not exist. */
-  private record Place(long directory, Name name) {}
+  private record ParentAndName(long directory, Name name) {}
 
   private static List<String> parts(String path) {
     List<String> parts = new ArrayList<>();
@@ -128,7 +129,7 @@ public final class TroupeVolume implements AutoCloseable {
     for (String part : parts) {
       at =
           at.thenCompose(
-              inode -> named(path, fs.lookup(inode, Name.of(part))).thenApply(Attributes::inode));
+              inode -> unwrap(path, fs.lookup(inode, Name.of(part))).thenApply(Attributes::inode));
     }
     return at;
   }
@@ -137,17 +138,17 @@ public final class TroupeVolume implements AutoCloseable {
     return walk(path, parts(path));
   }
 
-  private CompletionStage<Place> placeOf(String path) {
+  private CompletionStage<ParentAndName> resolveParent(String path) {
     List<String> parts = parts(path);
     if (parts.isEmpty()) {
       return CompletableFuture.failedFuture(new FsException(Errno.EINVAL, path + ": the root"));
     }
     return walk(path, parts.subList(0, parts.size() - 1))
-        .thenApply(directory -> new Place(directory, Name.of(parts.getLast())));
+        .thenApply(directory -> new ParentAndName(directory, Name.of(parts.getLast())));
   }
 
   /** The value, or the failure with the path in front of its detail. */
-  private static <T> CompletionStage<T> named(String path, CompletionStage<Result<T>> stage) {
+  private static <T> CompletionStage<T> unwrap(String path, CompletionStage<Result<T>> stage) {
     // On the common pool, see TroupeClient.unwrap.
     return stage.thenApplyAsync(
         result ->
@@ -161,14 +162,15 @@ public final class TroupeVolume implements AutoCloseable {
             });
   }
 
-  private <T> CompletionStage<T> at(
+  private <T> CompletionStage<T> onInode(
       String path, Function<Long, CompletionStage<Result<T>>> operation) {
-    return inodeOf(path).thenCompose(inode -> named(path, asCaller(() -> operation.apply(inode))));
+    return inodeOf(path).thenCompose(inode -> unwrap(path, asCaller(() -> operation.apply(inode))));
   }
 
-  private <T> CompletionStage<T> in(
-      String path, Function<Place, CompletionStage<Result<T>>> operation) {
-    return placeOf(path).thenCompose(place -> named(path, asCaller(() -> operation.apply(place))));
+  private <T> CompletionStage<T> inParent(
+      String path, Function<ParentAndName, CompletionStage<Result<T>>> operation) {
+    return resolveParent(path)
+        .thenCompose(parentAndName -> unwrap(path, asCaller(() -> operation.apply(parentAndName))));
   }
 
   private <T> T asCaller(Supplier<T> call) {
@@ -176,24 +178,24 @@ public final class TroupeVolume implements AutoCloseable {
   }
 
   public CompletionStage<Attributes> stat(String path) {
-    return at(path, fs::getAttributes);
+    return onInode(path, fs::getAttributes);
   }
 
   public CompletionStage<Attributes> makeDirectory(String path) {
-    return in(path, p -> fs.makeDirectory(p.directory(), p.name(), 0755, caller));
+    return inParent(path, p -> fs.makeDirectory(p.directory(), p.name(), 0755, caller));
   }
 
   /** Creates the directory and any missing parents. Succeeds if it already exists. */
   public CompletionStage<Done> makeDirectories(String path) {
     CompletionStage<Done> made = CompletableFuture.completedFuture(Done.DONE);
-    String so = "";
+    String prefix = "";
     for (String part : parts(path)) {
-      so = so + "/" + part;
-      String next = so;
+      prefix = prefix + "/" + part;
+      String next = prefix;
       made =
           made.thenCompose(
               d ->
-                  placeOf(next)
+                  resolveParent(next)
                       .thenCompose(p -> fs.makeDirectory(p.directory(), p.name(), 0755, caller))
                       .thenApply(
                           r -> {
@@ -209,28 +211,28 @@ public final class TroupeVolume implements AutoCloseable {
 
   public CompletionStage<Attributes> makeSymlink(String path, String target) {
     byte[] bytes = Name.of(target).bytes();
-    return in(path, p -> fs.makeSymlink(p.directory(), p.name(), bytes, caller));
+    return inParent(path, p -> fs.makeSymlink(p.directory(), p.name(), bytes, caller));
   }
 
   public CompletionStage<String> readLink(String path) {
-    return at(path, fs::readLink).thenApply(bytes -> Name.of(bytes).toString());
+    return onInode(path, fs::readLink).thenApply(bytes -> Name.of(bytes).toString());
   }
 
   /** Creates a hard link to {@code existing}. */
   public CompletionStage<Attributes> link(String existing, String path) {
     return inodeOf(existing)
-        .thenCompose(inode -> in(path, p -> fs.link(inode, p.directory(), p.name())));
+        .thenCompose(inode -> inParent(path, p -> fs.link(inode, p.directory(), p.name())));
   }
 
   /** Renames, replacing an existing file or empty directory. */
   public CompletionStage<Done> rename(String from, String to) {
-    return placeOf(from)
+    return resolveParent(from)
         .thenCompose(
             f ->
-                placeOf(to)
+                resolveParent(to)
                     .thenCompose(
                         t ->
-                            named(
+                            unwrap(
                                 from + " to " + to,
                                 asCaller(
                                     () ->
@@ -244,7 +246,7 @@ public final class TroupeVolume implements AutoCloseable {
 
   /** Unlinks a file, or removes an empty directory. */
   public CompletionStage<Done> delete(String path) {
-    return in(
+    return inParent(
         path,
         p ->
             fs.unlink(p.directory(), p.name())
@@ -261,7 +263,10 @@ public final class TroupeVolume implements AutoCloseable {
    * ENOTEMPTY. After a failure the tree may be partly deleted.
    */
   public CompletionStage<Done> deleteTree(String path) {
-    return in(path, place -> new TreeRemoval(fs).remove(place.directory(), place.name()));
+    return inParent(
+        path,
+        parentAndName ->
+            new RecursiveDelete(fs).remove(parentAndName.directory(), parentAndName.name()));
   }
 
   /**
@@ -269,7 +274,7 @@ public final class TroupeVolume implements AutoCloseable {
    * replicas. The call has no overall time limit. A directory has no data to scrub.
    */
   public CompletionStage<CheckedContent> check(String path) {
-    return at(path, fs::check);
+    return onInode(path, fs::check);
   }
 
   /**
@@ -281,8 +286,8 @@ public final class TroupeVolume implements AutoCloseable {
    */
   public CompletionStage<Done> setReplicas(
       String path, int copies, Consumer<ReplicasStatus> progress) {
-    return named(path, fs.prepareReplicas(copies))
-        .thenCompose(ready -> at(path, inode -> fs.setReplicas(inode, copies, progress)));
+    return unwrap(path, fs.prepareReplicas(copies))
+        .thenCompose(ready -> onInode(path, inode -> fs.setReplicas(inode, copies, progress)));
   }
 
   /**
@@ -290,19 +295,19 @@ public final class TroupeVolume implements AutoCloseable {
    * subdirectories. Existing files are unchanged.
    */
   public CompletionStage<Done> setNewFileReplicas(String directory, int copies) {
-    return named(directory, fs.prepareReplicas(copies))
-        .thenCompose(ready -> at(directory, inode -> fs.setNewFileReplicas(inode, copies)))
+    return unwrap(directory, fs.prepareReplicas(copies))
+        .thenCompose(ready -> onInode(directory, inode -> fs.setNewFileReplicas(inode, copies)))
         .thenApply(changed -> Done.DONE);
   }
 
   /** Returns the volume's space and file counts. */
   public CompletionStage<VolumeStatistics> statistics() {
-    return named("statistics", fs.statistics());
+    return unwrap("statistics", fs.statistics());
   }
 
   /** Returns the space and file counts, limited by the directory quotas that apply to a path. */
   public CompletionStage<VolumeStatistics> statistics(String path) {
-    return at(path, fs::statistics);
+    return onInode(path, fs::statistics);
   }
 
   /** Returns the interface for setting and listing the volume's quotas. */
@@ -311,47 +316,48 @@ public final class TroupeVolume implements AutoCloseable {
   }
 
   public CompletionStage<Attributes> truncate(String path, long sizeBytes) {
-    return at(path, inode -> fs.truncate(inode, sizeBytes));
+    return onInode(path, inode -> fs.truncate(inode, sizeBytes));
   }
 
   public CompletionStage<Attributes> setAttributes(String path, AttributeChange change) {
-    return at(path, inode -> fs.setAttributes(inode, change));
+    return onInode(path, inode -> fs.setAttributes(inode, change));
   }
 
   public CompletionStage<byte[]> getXattr(String path, String attribute) {
-    return at(path, inode -> fs.getXattr(inode, Name.of(attribute)));
+    return onInode(path, inode -> fs.getXattr(inode, Name.of(attribute)));
   }
 
   public CompletionStage<Done> setXattr(String path, String attribute, byte[] value) {
-    return at(path, inode -> fs.setXattr(inode, Name.of(attribute), value, XattrMode.SET));
+    return onInode(path, inode -> fs.setXattr(inode, Name.of(attribute), value, XattrMode.SET));
   }
 
   public CompletionStage<Done> removeXattr(String path, String attribute) {
-    return at(path, inode -> fs.removeXattr(inode, Name.of(attribute)));
+    return onInode(path, inode -> fs.removeXattr(inode, Name.of(attribute)));
   }
 
   public CompletionStage<List<String>> listXattrs(String path) {
-    return at(path, fs::listXattrs).thenApply(names -> names.stream().map(Name::toString).toList());
+    return onInode(path, fs::listXattrs)
+        .thenApply(names -> names.stream().map(Name::toString).toList());
   }
 
   /** Creates a file or opens the existing one, like {@code O_CREAT}. */
   public CompletionStage<TroupeFile> create(String path) {
-    return in(path, p -> fs.create(p.directory(), p.name(), 0644, caller, false, false))
+    return inParent(path, p -> fs.create(p.directory(), p.name(), 0644, caller, false, false))
         .thenApply(o -> file(path, o));
   }
 
   /** Creates a file. Fails with EEXIST if the name exists. */
   public CompletionStage<TroupeFile> createNew(String path) {
-    return in(path, p -> fs.create(p.directory(), p.name(), 0644, caller, true, false))
+    return inParent(path, p -> fs.create(p.directory(), p.name(), 0644, caller, true, false))
         .thenApply(o -> file(path, o));
   }
 
   /** Opens an existing file. */
   public CompletionStage<TroupeFile> open(String path) {
-    return at(
+    return onInode(
             path,
             inode ->
-                fs.mayOpen(inode, caller.uid(), Rights.READ)
+                fs.mayOpen(inode, caller.uid(), AccessBits.READ)
                     .thenCompose(
                         may ->
                             may instanceof Result.Failed<Done> f
@@ -385,7 +391,7 @@ public final class TroupeVolume implements AutoCloseable {
   }
 
   private void page(String path, long inode, long after, SubmissionPublisher<DirectoryEntry> out) {
-    named(path, fs.readDirectory(inode, after, PAGE_ENTRIES))
+    unwrap(path, fs.readDirectory(inode, after, PAGE_ENTRIES))
         .whenCompleteAsync(
             (DirectoryPage page, Throwable failure) -> {
               if (failure != null) {
@@ -407,14 +413,14 @@ public final class TroupeVolume implements AutoCloseable {
   }
 
   private CompletionStage<List<DirectoryEntry>> collect(
-      String path, long inode, long after, List<DirectoryEntry> so) {
-    return named(path, fs.readDirectory(inode, after, PAGE_ENTRIES))
+      String path, long inode, long after, List<DirectoryEntry> entries) {
+    return unwrap(path, fs.readDirectory(inode, after, PAGE_ENTRIES))
         .thenCompose(
             page -> {
-              so.addAll(page.entries());
+              entries.addAll(page.entries());
               return page.last()
-                  ? CompletableFuture.completedFuture(so)
-                  : collect(path, inode, page.entries().getLast().cookie(), so);
+                  ? CompletableFuture.completedFuture(entries)
+                  : collect(path, inode, page.entries().getLast().cookie(), entries);
             });
   }
 }

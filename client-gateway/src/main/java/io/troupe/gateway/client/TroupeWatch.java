@@ -1,7 +1,7 @@
 package io.troupe.gateway.client;
 
+import io.troupe.gateway.watch.DirectoryTreeWatcher;
 import io.troupe.gateway.watch.FileChange;
-import io.troupe.gateway.watch.TreeWatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,17 +19,17 @@ import java.util.function.Supplier;
  */
 public final class TroupeWatch implements AutoCloseable {
   private final ExecutorService thread;
-  private final TreeWatch watch;
+  private final DirectoryTreeWatcher watch;
   private volatile String cursor;
   private volatile boolean closed;
 
-  private TroupeWatch(ExecutorService thread, TreeWatch watch) {
+  private TroupeWatch(ExecutorService thread, DirectoryTreeWatcher watch) {
     this.thread = thread;
     this.watch = watch;
     this.cursor = watch.cursor();
   }
 
-  static CompletionStage<TroupeWatch> begin(Supplier<TreeWatch> watch) {
+  static CompletionStage<TroupeWatch> begin(Supplier<DirectoryTreeWatcher> watch) {
     ExecutorService thread =
         Executors.newSingleThreadExecutor(Thread.ofVirtual().name("troupe-watch").factory());
     return CompletableFuture.supplyAsync(() -> new TroupeWatch(thread, watch.get()), thread)
@@ -58,7 +58,7 @@ public final class TroupeWatch implements AutoCloseable {
 
   /**
    * As {@link #next}, but paths keep the bytes that are not UTF-8, as unpaired surrogates. {@link
-   * io.troupe.actors.fs.NameText#encode} returns the bytes of such a path.
+   * io.troupe.actors.fs.FileNameEncoding#encode} returns the bytes of such a path.
    */
   public synchronized CompletionStage<List<FileChange>> nextExact() {
     return closed

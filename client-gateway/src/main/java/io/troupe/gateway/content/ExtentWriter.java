@@ -25,7 +25,7 @@ final class ExtentWriter {
   /** A request costs an OSD about as much as this many bytes. */
   private static final long REQUEST_COST_BYTES = 4096;
 
-  private final WriteBack shared;
+  private final DataWriteBack writeBack;
   private final OpenInode open;
   private final WriteBuffer buffer;
 
@@ -37,8 +37,8 @@ final class ExtentWriter {
   private long previousEnd;
   private int previousLengthBytes;
 
-  ExtentWriter(WriteBack shared, OpenInode open, WriteBuffer buffer) {
-    this.shared = shared;
+  ExtentWriter(DataWriteBack writeBack, OpenInode open, WriteBuffer buffer) {
+    this.writeBack = writeBack;
     this.open = open;
     this.buffer = buffer;
   }
@@ -55,26 +55,27 @@ final class ExtentWriter {
    * Puts a write into the journal; returns false, with nothing changed, if it has to be
    * synchronous.
    *
-   * @param term the number of the delegation lease, read before the file was found to be exclusive
+   * @param leaseNumber the number of the delegation lease, read before the file was found to be
+   *     exclusive
    */
   boolean add(
-      long term,
+      long leaseNumber,
       WriteJournal journal,
-      KnownContent.Target target,
+      FileWriteState.Target target,
       long offset,
       List<ObjectRange> ranges,
       MemorySegment source) {
     StripingPolicy striping = target.xlocs().first().striping();
     Optional<Extent> joined = buffer.tail().filter(t -> canJoin(t, offset, ranges.getFirst()));
     List<ObjectRange> rest = ranges.subList(joined.isPresent() ? 1 : 0, ranges.size());
-    List<KeptMemory.Copy> copies = allocate(journal, striping, offset, rest);
+    List<WriteMemoryBudget.Copy> copies = allocate(journal, striping, offset, rest);
     long sizeBefore = open.content().sizeBytes();
     Optional<FileTime> time =
         copies.size() < rest.size()
             ? Optional.empty()
-            : open.content().writeBuffered(target, offset + source.byteSize(), shared.time());
+            : open.content().writeBuffered(target, offset + source.byteSize(), writeBack.time());
     if (time.isEmpty()) {
-      copies.forEach(KeptMemory.Copy::close);
+      copies.forEach(WriteMemoryBudget.Copy::close);
       return false;
     }
     truncateEpoch = target.epoch();
@@ -84,13 +85,13 @@ final class ExtentWriter {
     for (int i = 0; i < rest.size(); i++) {
       ObjectRange range = rest.get(i);
       copies.get(i).entry().append(source.asSlice(range.offsetInRange(), range.length()));
-      addExtent(copies.get(i), target.xlocs(), offset + range.offsetInRange(), term);
+      addExtent(copies.get(i), target.xlocs(), offset + range.offsetInRange(), leaseNumber);
     }
     previousEnd = offset + source.byteSize();
     // The small rest of an object stays the tail, so that it can carry a sync.
     boolean isSmallRest =
         previousLengthBytes < striping.objectSizeBytes()
-            && previousLengthBytes <= WriteSender.MAX_SYNCED_WRITE_BYTES;
+            && previousLengthBytes <= BufferedWriteSender.MAX_SYNCED_WRITE_BYTES;
     if (striping.offsetInObject(previousEnd) == 0 && !isSmallRest) {
       buffer.sealTail();
     }
@@ -107,19 +108,19 @@ final class ExtentWriter {
    * Returns fewer copies than ranges if the journal is full. The last has spare capacity for later
    * writes.
    */
-  private List<KeptMemory.Copy> allocate(
+  private List<WriteMemoryBudget.Copy> allocate(
       WriteJournal journal, StripingPolicy striping, long offset, List<ObjectRange> ranges) {
     int wanted =
         offset == 0
-            ? UnsyncedSmallFile.MAX_FILE_BYTES
+            ? SmallFileWriteTracker.MAX_FILE_BYTES
             : offset == previousEnd ? GROWTH * previousLengthBytes : 0;
-    List<KeptMemory.Copy> copies = new ArrayList<>(ranges.size());
+    List<WriteMemoryBudget.Copy> copies = new ArrayList<>(ranges.size());
     for (ObjectRange range : ranges) {
-      int room = striping.objectSizeBytes() - range.offsetInObject();
-      shared
+      int maxBytes = striping.objectSizeBytes() - range.offsetInObject();
+      writeBack
           .memory()
-          .allocate(journal, Math.clamp(wanted, range.length(), room))
-          .or(() -> shared.memory().allocate(journal, range.length()))
+          .allocate(journal, Math.clamp(wanted, range.length(), maxBytes))
+          .or(() -> writeBack.memory().allocate(journal, range.length()))
           .ifPresent(copies::add);
     }
     return copies;
@@ -132,15 +133,16 @@ final class ExtentWriter {
     recordLatest(tail);
   }
 
-  private void addExtent(KeptMemory.Copy copy, XLocSet xlocs, long offset, long term) {
+  private void addExtent(
+      WriteMemoryBudget.Copy copy, XLocSet xlocs, long offset, long leaseNumber) {
     OsdId osd = osdOf(xlocs, offset);
     Extent extent =
-        new Extent(copy, shared.window(osd), buffer.nextSequence(), offset, latestSizeBytes);
-    extent.isUnpublished = shared.leases().isUnpublished(open.file().inode());
+        new Extent(copy, writeBack.window(osd), buffer.nextSequence(), offset, latestSizeBytes);
+    extent.isUnpublished = writeBack.leases().isUnpublished(open.file().inode());
     JournalEntry entry = copy.entry();
     entry.setRequest(osd, request(extent, xlocs));
-    entry.setHolder(shared.leases().holderId());
-    entry.setTerm(term);
+    entry.setHolder(writeBack.leases().holderId());
+    entry.setLeaseNumber(leaseNumber);
     entry.setOrder(extent.sequence, extent.sizeBeforeBytes);
     recordLatest(extent);
     entry.setState(
@@ -156,14 +158,14 @@ final class ExtentWriter {
   }
 
   /** Takes over the unacknowledged writes of a dead process, in their order. */
-  void recover(List<KeptMemory.Copy> copies) {
+  void recover(List<WriteMemoryBudget.Copy> copies) {
     XLocSet xlocs = open.content().target().xlocs();
-    for (KeptMemory.Copy copy : copies) {
+    for (WriteMemoryBudget.Copy copy : copies) {
       JournalEntry entry = copy.entry();
       ObjectRequest request = entry.request(open.file().volume());
       long offset =
           request.object() * xlocs.first().striping().objectSizeBytes() + request.offsetInObject();
-      WriteWindow window = shared.window(osdOf(xlocs, offset));
+      WriteWindow window = writeBack.window(osdOf(xlocs, offset));
       Extent extent = new Extent(copy, window, entry.sequence(), offset, entry.sizeBeforeBytes());
       truncateEpoch = request.truncateEpoch();
       lastWriteTime = isAfterLastWrite(entry.mtime()) ? entry.mtime() : lastWriteTime;
@@ -177,7 +179,7 @@ final class ExtentWriter {
 
   /** Halves a queued extent. */
   void split(Extent extent) {
-    KeptMemory.Copy copy = extent.copy.split();
+    WriteMemoryBudget.Copy copy = extent.copy.split();
     extent.lengthBytes = extent.copy.entry().lengthBytes();
     Extent rest =
         new Extent(copy, extent.window, extent.sequence, extent.end(), extent.sizeBeforeBytes);
@@ -192,13 +194,14 @@ final class ExtentWriter {
   void acknowledged(Extent extent) {
     buffer.remove(extent);
     release(extent);
-    extent.window.measured(extent.aheadBytes + cost(extent), shared.nanos() - extent.acceptedNanos);
+    extent.window.measured(
+        extent.aheadBytes + cost(extent), writeBack.nanos() - extent.acceptedNanos);
     // The next process must know of this write, too, when it looks for changes by other clients.
     buffer.oldest().ifPresent(e -> e.copy.entry().setLatest(latestSizeBytes, lastWriteTime));
   }
 
   private void charge(Extent extent) {
-    extent.acceptedNanos = shared.nanos();
+    extent.acceptedNanos = writeBack.nanos();
     extent.aheadBytes = extent.window.usedBytes();
     extent.window.add(cost(extent));
   }

@@ -5,46 +5,46 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
 import java.util.function.Consumer;
 
-/** An effect that a {@link FlushCore} returns. The caller executes the steps in order. */
+/** An effect that a {@link FlushStateMachine} returns. The caller executes the steps in order. */
 sealed interface FlushStep {
-  /** Waits for the buffered writes; {@link FlushCore#drained} follows. */
+  /** Waits for the buffered writes; {@link FlushStateMachine#onDrained} follows. */
   record AwaitBufferedWrites() implements FlushStep {}
 
   /**
-   * Sends a sync to an OSD; {@link FlushCore#synced} follows.
+   * Sends a sync to an OSD; {@link FlushStateMachine#onSynced} follows.
    *
    * @param soon see {@link io.troupe.actors.replica.ReplicaCommand.Sync}
    */
   record Sync(OsdId osd, boolean soon) implements FlushStep {}
 
   /**
-   * Replays the writes that an OSD has lost; {@link FlushCore#rewritten} follows.
+   * Replays the writes that an OSD has lost; {@link FlushStateMachine#onReplayed} follows.
    *
    * @param incarnation the OSD's current incarnation
    */
-  record Rewrite(OsdId osd, long incarnation) implements FlushStep {}
+  record Replay(OsdId osd, long incarnation) implements FlushStep {}
 
   /**
-   * Reports the size to the MRC; {@link FlushCore#reported} follows.
+   * Reports the size to the MRC; {@link FlushStateMachine#onReported} follows.
    *
    * @param durable whether the MRC syncs before it replies, regardless of the volume's durability
    */
-  record Report(KnownContent.Report report, boolean durable) implements FlushStep {}
+  record Report(FileWriteState.SizeReport report, boolean durable) implements FlushStep {}
 
-  /** Asks the MRC to sync all that it has; {@link FlushCore#metadataSynced} follows. */
+  /** Asks the MRC to sync all that it has; {@link FlushStateMachine#onMetadataSynced} follows. */
   record SyncMetadata() implements FlushStep {}
 
-  /** Fetches the file's attributes from the MRC; {@link FlushCore#attributes} follows. */
+  /** Fetches the file's attributes from the MRC; {@link FlushStateMachine#onAttributes} follows. */
   record GetAttributes() implements FlushStep {}
 
-  /** Runs an action that excludes flushes; {@link FlushCore#turnEnds} follows. */
-  record Begin(Runnable turn) implements FlushStep {}
+  /** Runs an action that excludes flushes; {@link FlushStateMachine#endExclusive} follows. */
+  record RunExclusive(Runnable action) implements FlushStep {}
 
-  record Answer(Consumer<Result<Done>> to, Result<Done> outcome) implements FlushStep {}
+  record Complete(Consumer<Result<Done>> callback, Result<Done> outcome) implements FlushStep {}
 
   /** Logs which OSD has lost writes. */
-  record TellLoss(String by) implements FlushStep {}
+  record LogLoss(String by) implements FlushStep {}
 
   /** Logs that the MRC had lost the file's size. */
-  record TellForgotten(long sizeBytes) implements FlushStep {}
+  record LogRepeatedReport(long sizeBytes) implements FlushStep {}
 }

@@ -16,22 +16,22 @@ import org.jspecify.annotations.Nullable;
 /** The state that all of this client's handles of a file share. Thread-safe. */
 public final class OpenInode {
   private final FileId file;
-  private final KnownContent content;
-  private final FlushCore flushes;
-  private final Appender appender = new Appender();
-  private final HeldVoucher voucher;
-  private final LastLook lastLook = new LastLook();
+  private final FileWriteState content;
+  private final FlushStateMachine flushes;
+  private final AppendQueue appendQueue = new AppendQueue();
+  private final FileQuotaVoucher voucher;
+  private final MetadataRefreshThrottle sizeRefresh = new MetadataRefreshThrottle();
 
   /** Throttles fetches of the data's location, which attributes do not include. */
-  private final LastLook lastSearch = new LastLook();
+  private final MetadataRefreshThrottle locationRefresh = new MetadataRefreshThrottle();
 
   /** Throttles the background requests of write-back. */
-  private final LastLook lastRefresh = new LastLook();
+  private final MetadataRefreshThrottle backgroundRefresh = new MetadataRefreshThrottle();
 
-  private final Leftovers leftovers;
+  private final PendingSyncTracker pendingSyncTracker;
 
   /** Created with the first buffered write. */
-  private volatile Optional<WriteSender> sender = Optional.empty();
+  private volatile Optional<BufferedWriteSender> sender = Optional.empty();
 
   private boolean hasBypassedJournal;
   private int handles;
@@ -42,58 +42,58 @@ public final class OpenInode {
   OpenInode(
       FileId file,
       FileDescription d,
-      Leftovers leftovers,
-      FlushCore.Environment environment,
-      Rules rules) {
+      PendingSyncTracker pendingSyncTracker,
+      FlushStateMachine.Environment environment,
+      FlushSafetyRules rules) {
     this.file = file;
-    this.leftovers = leftovers;
-    this.voucher = new HeldVoucher(file.inode());
-    this.content = new KnownContent(d, rules, leftovers::log);
-    leftovers.passInherited(file.inode(), content);
-    this.flushes = new FlushCore(file, content, leftovers, environment, rules);
+    this.pendingSyncTracker = pendingSyncTracker;
+    this.voucher = new FileQuotaVoucher(file.inode());
+    this.content = new FileWriteState(d, rules, pendingSyncTracker::log);
+    pendingSyncTracker.passInherited(file.inode(), content);
+    this.flushes = new FlushStateMachine(file, content, pendingSyncTracker, environment, rules);
   }
 
   public FileId file() {
     return file;
   }
 
-  public KnownContent content() {
+  public FileWriteState content() {
     return content;
   }
 
-  FlushCore flushes() {
+  FlushStateMachine flushes() {
     return flushes;
   }
 
-  HeldVoucher voucher() {
+  FileQuotaVoucher voucher() {
     return voucher;
   }
 
-  Appender appender() {
-    return appender;
+  AppendQueue appender() {
+    return appendQueue;
   }
 
-  LastLook lastLook() {
-    return lastLook;
+  MetadataRefreshThrottle sizeRefresh() {
+    return sizeRefresh;
   }
 
-  LastLook lastSearch() {
-    return lastSearch;
+  MetadataRefreshThrottle locationRefresh() {
+    return locationRefresh;
   }
 
-  LastLook lastRefresh() {
-    return lastRefresh;
+  MetadataRefreshThrottle backgroundRefresh() {
+    return backgroundRefresh;
   }
 
   // ---- buffered writes
 
-  Optional<WriteSender> sender() {
+  Optional<BufferedWriteSender> sender() {
     return sender;
   }
 
-  synchronized WriteSender sender(WriteBack writeBack) {
+  synchronized BufferedWriteSender sender(DataWriteBack writeBack) {
     if (sender.isEmpty()) {
-      WriteSender created = new WriteSender(writeBack, this);
+      BufferedWriteSender created = new BufferedWriteSender(writeBack, this);
       if (hasBypassedJournal) {
         created.bypassed();
       }
@@ -103,11 +103,11 @@ public final class OpenInode {
   }
 
   /** Completes when the writes buffered so far are acknowledged or lost; EIO after the timeout. */
-  public CompletionStage<Result<Done>> drain(Drain reason) {
+  public CompletionStage<Result<Done>> drain(WriteDrainReason reason) {
     return drain(reason, 0, Long.MAX_VALUE);
   }
 
-  private CompletionStage<Result<Done>> drain(Drain reason, long from, long to) {
+  private CompletionStage<Result<Done>> drain(WriteDrainReason reason, long from, long to) {
     return sender
         .map(s -> s.drain(reason, from, to))
         .orElseGet(() -> CompletableFuture.completedFuture(Result.ok(Done.DONE)));
@@ -115,7 +115,7 @@ public final class OpenInode {
 
   /** Runs an action after {@link #drain}, unless that fails. */
   public <T> CompletionStage<Result<T>> afterDrain(
-      Drain reason, Supplier<CompletionStage<Result<T>>> action) {
+      WriteDrainReason reason, Supplier<CompletionStage<Result<T>>> action) {
     return sender.isEmpty() ? action.get() : then(drain(reason), action);
   }
 
@@ -123,13 +123,15 @@ public final class OpenInode {
   public <T> CompletionStage<Result<T>> beforeRead(
       long offset, long length, Supplier<CompletionStage<Result<T>>> read) {
     long end = offset + Math.min(length, Long.MAX_VALUE - offset);
-    return content.hasBufferedWrites() ? then(drain(Drain.READ, offset, end), read) : read.get();
+    return content.hasBufferedWrites()
+        ? then(drain(WriteDrainReason.READ, offset, end), read)
+        : read.get();
   }
 
   /** Runs a synchronous change of the data after the buffered writes, or reports their error. */
   public <T> CompletionStage<Result<T>> beforeChange(Supplier<CompletionStage<Result<T>>> change) {
     return afterDrain(
-        Drain.CHANGE,
+        WriteDrainReason.CHANGE,
         () -> {
           if (withWriteError(Result.ok(Done.DONE)) instanceof Result.Failed<Done> f) {
             return CompletableFuture.completedFuture(f.as());
@@ -142,9 +144,9 @@ public final class OpenInode {
   /** Discards the writes that no OSD has yet. The next close or fsync reports the cause. */
   public void discardBufferedWrites(Result.Failed<?> cause) {
     if (content.hasBufferedWrites()) {
-      content.lossTold(); // also for writes in flight, which the sender drops without an error
+      content.recordLoss(); // also for writes in flight, which the sender drops without an error
       sender.ifPresent(s -> s.discard(Optional.of(cause)));
-      sender.ifPresent(WriteSender::pump);
+      sender.ifPresent(BufferedWriteSender::pump);
     }
   }
 
@@ -153,7 +155,7 @@ public final class OpenInode {
     synchronized (this) {
       hasBypassedJournal = true;
     }
-    sender.ifPresent(WriteSender::bypassed);
+    sender.ifPresent(BufferedWriteSender::bypassed);
   }
 
   private static <T> CompletionStage<Result<T>> then(
@@ -172,7 +174,7 @@ public final class OpenInode {
 
   /** The error of lost buffered writes, which is reported once; otherwise the given result. */
   public Result<Done> withWriteError(Result<Done> result) {
-    return sender.flatMap(WriteSender::takeError).<Result<Done>>map(f -> f).orElse(result);
+    return sender.flatMap(BufferedWriteSender::takeError).<Result<Done>>map(f -> f).orElse(result);
   }
 
   // ---- handles
@@ -182,7 +184,7 @@ public final class OpenInode {
     releasedAt = null;
   }
 
-  public synchronized void handleGone(Instant now) {
+  public synchronized void handleRemoved(Instant now) {
     if (--handles == 0) {
       releasedAt = now;
     }
@@ -194,31 +196,33 @@ public final class OpenInode {
   }
 
   /** Whether there are writes that a sync has still to cover. */
-  public boolean keepsWrites() {
-    return !content.kept().isEmpty();
+  public boolean hasUncommittedWrites() {
+    return !content.uncommitted().isEmpty();
   }
 
   /** Whether the uncommitted writes are due for a background sync. To be called periodically. */
   public boolean isSyncDue(Instant now) {
-    return content.kept().isDue(now);
+    return content.uncommitted().isSyncDue(now);
   }
 
-  /** See {@link KeptWrites#makeRoom}. */
-  public void makeRoom(Instant now, KeptMemory memory) {
-    content.kept().makeRoom(now, memory.isHalfFull(), memory.patience(), content.logged());
+  /** See {@link UncommittedWrites#evictStalled}. */
+  public void evictStalledWrites(Instant now, WriteMemoryBudget memory) {
+    content
+        .uncommitted()
+        .evictStalled(now, memory.isHalfFull(), memory.maxWait(), content.logged());
   }
 
   /** Counts the unflushed writes as lost, because no later fsync could verify or replay them. */
   public void abandonUnflushed() {
-    content.lossTold();
+    content.recordLoss();
   }
 
   /** Releases the state once the file is neither open nor being flushed. */
-  public void forget() {
-    content.kept().close();
+  public void dispose() {
+    content.uncommitted().close();
     bypassJournal();
-    if (sender.flatMap(WriteSender::takeError).isPresent() || hasUnreportedLoss()) {
-      leftovers.addLoss(file);
+    if (sender.flatMap(BufferedWriteSender::takeError).isPresent() || hasUnreportedLoss()) {
+      pendingSyncTracker.addLoss(file);
     }
     content.logged().clear();
   }

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * sent. Not thread-safe; no I/O, no clock.
  */
 final class WriteBuffer {
-  /** Half of what {@link io.troupe.gateway.io.BoundedIo} allows one file on one OSD. */
+  /** Half of what {@link io.troupe.gateway.io.ThrottledObjectIo} allows one file on one OSD. */
   private static final int MAX_IN_FLIGHT = 64;
 
   /** One write, or several adjacent ones, within one object. */
   static final class Extent {
-    final KeptMemory.Copy copy;
+    final WriteMemoryBudget.Copy copy;
     final WriteWindow window;
     final long sequence;
     final long offset;
@@ -42,7 +42,12 @@ final class WriteBuffer {
     /** The extent was in flight when the buffer was discarded, and is not resent. */
     boolean isDiscarded;
 
-    Extent(KeptMemory.Copy copy, WriteWindow window, long sequence, long offset, long sizeBefore) {
+    Extent(
+        WriteMemoryBudget.Copy copy,
+        WriteWindow window,
+        long sequence,
+        long offset,
+        long sizeBefore) {
       this.copy = copy;
       this.window = window;
       this.sequence = sequence;
@@ -91,8 +96,8 @@ final class WriteBuffer {
   }
 
   /** Prevents the next process from sending the extents under their delegation lease. */
-  void revokeTerms() {
-    all.forEach(extent -> extent.copy.entry().setTerm(0));
+  void clearLeases() {
+    all.forEach(extent -> extent.copy.entry().setLeaseNumber(0));
   }
 
   Optional<Extent> tail() {

@@ -1,11 +1,12 @@
 /**
  * Reads, writes and flushes of the files that a client has open. The protocol is in two state
  * machines without threads, clock or I/O, which a simulator drives. {@link
- * io.troupe.gateway.content.KnownContent} tracks what was written and which servers do not have it
- * durably. {@link io.troupe.gateway.content.FlushCore} decides which requests a flush sends and
- * what the replies mean. {@link io.troupe.gateway.content.FileContent} and {@link
- * io.troupe.gateway.content.Flush} execute their decisions. {@link
- * io.troupe.gateway.content.WriteBack} lets a write to an exclusive file return from the journal.
+ * io.troupe.gateway.content.FileWriteState} tracks what was written and which servers do not have
+ * it durably. {@link io.troupe.gateway.content.FlushStateMachine} decides which requests a flush
+ * sends and what the replies mean. {@link io.troupe.gateway.content.OpenFileIo} and {@link
+ * io.troupe.gateway.content.FileFlusher} execute their decisions. {@link
+ * io.troupe.gateway.content.DataWriteBack} lets a write to an exclusive file return from the
+ * journal.
  */
 @NullMarked
 package io.troupe.gateway.content;

@@ -10,7 +10,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.volume.AttributeRules;
+import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -30,18 +30,22 @@ public final class Forecast {
   /** The number and data placement for a new inode. */
   public record Place(long inode, XLocSet xlocs) {}
 
-  private final HeldCache cache;
+  private final DelegationCache cache;
   private final int partition;
   private final FileTime now;
   private final OptionalInt uid;
-  private final Optional<KeyRights> rights;
+  private final Optional<LocalPermissionChecker> rights;
   private final Set<Long> unclaimed = new LinkedHashSet<>(0);
 
   /** Supplies inodes to claim in addition to those that the change needs. */
-  private IntFunction<List<Long>> likely = most -> List.of();
+  private IntFunction<List<Long>> prefetchCandidates = max -> List.of();
 
   Forecast(
-      HeldCache cache, int partition, FileTime now, OptionalInt uid, Optional<KeyRights> rights) {
+      DelegationCache cache,
+      int partition,
+      FileTime now,
+      OptionalInt uid,
+      Optional<LocalPermissionChecker> rights) {
     this.uid = uid;
     this.rights = rights;
     this.cache = cache;
@@ -55,39 +59,39 @@ public final class Forecast {
   }
 
   /** Returns the inodes that the next changes are likely to need. */
-  List<Long> likely(int most) {
-    return likely.apply(most);
+  List<Long> prefetchCandidates(int max) {
+    return prefetchCandidates.apply(max);
   }
 
   /** Returns the attributes if this client has an exclusive delegation on the inode. */
-  private Optional<Attributes> claimed(long inode) {
+  private Optional<Attributes> ifClaimed(long inode) {
     return PartitionId.numberOf(inode) == partition && cache.isClaimed(inode)
         ? cache.attributes(inode).filter(a -> a.nlink() > 0)
         : Optional.empty();
   }
 
-  /** Like {@link #claimed}, but records a missing delegation so that it is requested. */
-  private Optional<Attributes> wanted(long inode) {
+  /** Like {@link #ifClaimed}, but records a missing delegation so that it is requested. */
+  private Optional<Attributes> requireClaim(long inode) {
     if (PartitionId.numberOf(inode) == partition && cache.lacksClaim(inode)) {
       unclaimed.add(inode);
     }
-    return claimed(inode);
+    return ifClaimed(inode);
   }
 
   private Optional<Attributes> directory(long inode) {
-    return wanted(inode).filter(Attributes::isDirectory);
+    return requireClaim(inode).filter(Attributes::isDirectory);
   }
 
   private Optional<Attributes> target(long directory, Name name) {
     long inode = cache.target(directory, name);
-    return inode > 0 ? wanted(inode) : Optional.empty();
+    return inode > 0 ? requireClaim(inode) : Optional.empty();
   }
 
   /**
    * Plans the creation of an inode.
    *
    * @param mode includes the file type
-   * @param places is called only if all other conditions hold
+   * @param reservations is called only if all other conditions hold
    */
   public Optional<Foreseen> make(
       long parent,
@@ -96,25 +100,25 @@ public final class Forecast {
       int rdev,
       Caller caller,
       Optional<byte[]> target,
-      Supplier<Optional<Place>> places) {
+      Supplier<Optional<Place>> reservations) {
     Optional<Attributes> directory = directory(parent);
     if (directory.isEmpty() || cache.target(parent, name) != 0) {
       return Optional.empty();
     }
-    return places
+    return reservations
         .get()
         .map(
-            place -> {
+            reserved -> {
               Attributes made =
-                  AttributeRules.made(
+                  AttributeUpdateRules.ofNewInode(
                       directory.get(),
-                      place.inode(),
+                      reserved.inode(),
                       mode,
                       rdev,
-                      rights.map(r -> r.shown(caller)).orElse(caller),
+                      rights.map(r -> r.visibleOwner(caller)).orElse(caller),
                       target.map(t -> t.length).orElse(0),
                       now);
-              Optional<XLocSet> xlocs = Optional.of(place.xlocs()).filter(x -> made.isRegular());
+              Optional<XLocSet> xlocs = Optional.of(reserved.xlocs()).filter(x -> made.isRegular());
               Caller owner =
                   rights
                       .map(r -> r.ownerOfNew(directory.get(), caller))
@@ -125,8 +129,9 @@ public final class Forecast {
                       now, parent, name, made.inode(), mode, rdev, caller, xlocs, target),
                   List.of(
                       made,
-                      AttributeRules.touched(directory.get(), made.isDirectory() ? 1 : 0, now)),
-                  List.of(new Held.Entry(parent, name, made.inode())),
+                      AttributeUpdateRules.afterEntryChange(
+                          directory.get(), made.isDirectory() ? 1 : 0, now)),
+                  List.of(new DelegationCacheTable.Entry(parent, name, made.inode())),
                   Optional.of(new Foreseen.Cost(parent, scope, Amount.ONE_FILE)));
             });
   }
@@ -134,7 +139,8 @@ public final class Forecast {
   public Optional<Foreseen> link(long inode, long parent, Name name) {
     Optional<Attributes> directory = directory(parent);
     Optional<Attributes> linked =
-        wanted(inode).filter(a -> !a.isDirectory() && a.nlink() < AttributeRules.MAX_LINKS);
+        requireClaim(inode)
+            .filter(a -> !a.isDirectory() && a.nlink() < AttributeUpdateRules.MAX_LINKS);
     if (directory.isEmpty()
         || linked.isEmpty()
         || !directory.get().trees().equals(linked.get().trees())
@@ -145,9 +151,9 @@ public final class Forecast {
         new Foreseen(
             new Deferred.Link(now, parent, name, inode, uid),
             List.of(
-                AttributeRules.linked(linked.get(), 1, now),
-                AttributeRules.touched(directory.get(), 0, now)),
-            List.of(new Held.Entry(parent, name, inode))));
+                AttributeUpdateRules.afterLinkChange(linked.get(), 1, now),
+                AttributeUpdateRules.afterEntryChange(directory.get(), 0, now)),
+            List.of(new DelegationCacheTable.Entry(parent, name, inode))));
   }
 
   /** Only the MRC knows whether the other names of a file lie outside its subtrees. */
@@ -159,7 +165,7 @@ public final class Forecast {
     Optional<Attributes> directory = directory(parent);
     Optional<Attributes> found =
         target(parent, name).filter(a -> !a.isDirectory() && !mayLeaveTree(a));
-    likely = most -> cache.beside(parent, name, most);
+    prefetchCandidates = max -> cache.claimableSiblings(parent, name, max);
     if (directory.isEmpty() || found.isEmpty()) {
       return Optional.empty();
     }
@@ -167,9 +173,9 @@ public final class Forecast {
         new Foreseen(
             new Deferred.Unlink(now, parent, name, found.get().inode(), uid),
             List.of(
-                AttributeRules.linked(found.get(), -1, now),
-                AttributeRules.touched(directory.get(), 0, now)),
-            List.of(new Held.Entry(parent, name, 0))));
+                AttributeUpdateRules.afterLinkChange(found.get(), -1, now),
+                AttributeUpdateRules.afterEntryChange(directory.get(), 0, now)),
+            List.of(new DelegationCacheTable.Entry(parent, name, 0))));
   }
 
   public Optional<Foreseen> removeDirectory(long parent, Name name) {
@@ -185,8 +191,10 @@ public final class Forecast {
     return Optional.of(
         new Foreseen(
             new Deferred.RemoveDirectory(now, parent, name, inode, uid),
-            List.of(found.get().withLinks(0), AttributeRules.touched(directory.get(), -1, now)),
-            List.of(new Held.Entry(parent, name, 0))));
+            List.of(
+                found.get().withLinks(0),
+                AttributeUpdateRules.afterEntryChange(directory.get(), -1, now)),
+            List.of(new DelegationCacheTable.Entry(parent, name, 0))));
   }
 
   /**
@@ -199,7 +207,7 @@ public final class Forecast {
     Optional<Attributes> to = directory(newParent);
     Optional<Attributes> found =
         target(parent, name).filter(a -> !a.isDirectory() || parent == newParent);
-    likely = most -> cache.beside(parent, name, most);
+    prefetchCandidates = max -> cache.claimableSiblings(parent, name, max);
     if (from.isEmpty()
         || to.isEmpty()
         || found.isEmpty()
@@ -207,7 +215,7 @@ public final class Forecast {
       return Optional.empty();
     }
     Attributes moved = found.get();
-    long there = cache.target(newParent, newName);
+    long existing = cache.target(newParent, newName);
     Optional<Attributes> replaced =
         target(newParent, newName)
             .filter(
@@ -216,35 +224,36 @@ public final class Forecast {
                         && !a.isDirectory()
                         && !mayLeaveTree(a)
                         && !moved.isDirectory()
-                        && there != moved.inode());
-    if (there != 0 && replaced.isEmpty()) {
+                        && existing != moved.inode());
+    if (existing != 0 && replaced.isEmpty()) {
       return Optional.empty();
     }
     List<Attributes> inodes = new ArrayList<>(4);
-    inodes.add(AttributeRules.linked(moved, 0, now));
-    inodes.add(AttributeRules.touched(from.get(), 0, now));
-    inodes.add(AttributeRules.touched(to.get(), 0, now));
-    replaced.ifPresent(a -> inodes.add(AttributeRules.linked(a, -1, now)));
+    inodes.add(AttributeUpdateRules.afterLinkChange(moved, 0, now));
+    inodes.add(AttributeUpdateRules.afterEntryChange(from.get(), 0, now));
+    inodes.add(AttributeUpdateRules.afterEntryChange(to.get(), 0, now));
+    replaced.ifPresent(a -> inodes.add(AttributeUpdateRules.afterLinkChange(a, -1, now)));
     return Optional.of(
         new Foreseen(
-            new Deferred.Rename(now, parent, name, moved.inode(), newParent, newName, there, uid),
+            new Deferred.Rename(
+                now, parent, name, moved.inode(), newParent, newName, existing, uid),
             inodes,
             List.of(
-                new Held.Entry(parent, name, 0),
-                new Held.Entry(newParent, newName, moved.inode()))));
+                new DelegationCacheTable.Entry(parent, name, 0),
+                new DelegationCacheTable.Entry(newParent, newName, moved.inode()))));
   }
 
   /**
    * Requests no missing delegation, because that would take as long as sending the change itself.
    */
   public Optional<Foreseen> setAttributes(long inode, AttributeChange change) {
-    return claimed(inode)
+    return ifClaimed(inode)
         .filter(a -> change.newFileReplicas() == 0)
         .map(
             a ->
                 new Foreseen(
                     new Deferred.SetAttributes(now, inode, change, uid),
-                    List.of(AttributeRules.changed(a, change, now)),
+                    List.of(AttributeUpdateRules.afterSetAttributes(a, change, now)),
                     List.of()));
   }
 
@@ -255,7 +264,7 @@ public final class Forecast {
    */
   public Optional<Foreseen> vouch(
       VolumeCommand.Writer writer, int epoch, long heldBytes, long reachBytes) {
-    return claimed(writer.inode())
+    return ifClaimed(writer.inode())
         .filter(
             a ->
                 a.isRegular()
@@ -275,7 +284,7 @@ public final class Forecast {
   }
 
   public Optional<Foreseen> returnVoucher(VolumeCommand.Writer writer, long reachBytes) {
-    return claimed(writer.inode())
+    return ifClaimed(writer.inode())
         .map(
             a ->
                 new Foreseen(
@@ -284,14 +293,16 @@ public final class Forecast {
 
   public Optional<Foreseen> reportSize(
       long inode, int epoch, long sizeBytes, FileTime mtime, boolean clearPrivileges) {
-    return claimed(inode)
+    return ifClaimed(inode)
         .filter(a -> a.isRegular() && a.truncateEpoch() == epoch)
-        .map(a -> clearPrivileges ? AttributeRules.withoutPrivileges(a) : a)
+        .map(a -> clearPrivileges ? AttributeUpdateRules.withoutPrivileges(a) : a)
         .map(
             a ->
                 new Foreseen(
                     new Deferred.ReportSize(now, inode, epoch, sizeBytes, mtime, clearPrivileges),
-                    List.of(AttributeRules.reported(a, sizeBytes, Optional.of(mtime), now)),
+                    List.of(
+                        AttributeUpdateRules.afterSizeReport(
+                            a, sizeBytes, Optional.of(mtime), now)),
                     List.of()));
   }
 }

@@ -1,7 +1,7 @@
 package io.troupe.gateway.delegation;
 
 import io.troupe.actors.delegation.Deferred;
-import io.troupe.actors.delegation.Subjects;
+import io.troupe.actors.delegation.DelegationKeys;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.QuotaScope;
@@ -19,7 +19,8 @@ public final class Foreseen {
   public record Cost(long inode, QuotaScope scope, Amount amount) {
     /** False if the mount does not know the cluster's number of the owner or group. */
     public boolean hasKnownScope() {
-      return scope.uid() != KeyRights.UNKNOWN && scope.gid() != KeyRights.UNKNOWN;
+      return scope.uid() != LocalPermissionChecker.UNKNOWN
+          && scope.gid() != LocalPermissionChecker.UNKNOWN;
     }
   }
 
@@ -29,21 +30,24 @@ public final class Foreseen {
   /** The attributes after the change, beginning with those of its main inode. */
   final List<Attributes> inodes;
 
-  final List<Held.Entry> entries;
+  final List<DelegationCacheTable.Entry> entries;
   private final List<Long> subjects = new ArrayList<>(6);
 
-  Foreseen(Deferred change, List<Attributes> inodes, List<Held.Entry> entries) {
+  Foreseen(Deferred change, List<Attributes> inodes, List<DelegationCacheTable.Entry> entries) {
     this(change, inodes, entries, Optional.empty());
   }
 
   Foreseen(
-      Deferred change, List<Attributes> inodes, List<Held.Entry> entries, Optional<Cost> cost) {
+      Deferred change,
+      List<Attributes> inodes,
+      List<DelegationCacheTable.Entry> entries,
+      Optional<Cost> cost) {
     this.cost = cost;
     this.change = change;
     this.inodes = inodes;
     this.entries = entries;
     inodes.forEach(a -> subjects.add(a.inode()));
-    entries.forEach(e -> subjects.add(Subjects.ofName(e.directory(), e.name())));
+    entries.forEach(e -> subjects.add(DelegationKeys.ofName(e.directory(), e.name())));
   }
 
   public Optional<Cost> cost() {

@@ -1,8 +1,8 @@
 package io.troupe.gateway.delegation;
 
 import io.troupe.actors.delegation.Claimed;
+import io.troupe.actors.delegation.DelegationKeys;
 import io.troupe.actors.delegation.Recall;
-import io.troupe.actors.delegation.Subjects;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -45,7 +45,7 @@ public final class Holder implements Delegations {
    */
   private static final long SHARED_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private static final int WANTED_BITS = 10;
+  private static final int SHARED_SLOT_BITS = 10;
 
   /**
    * The dependencies of the delegation client.
@@ -61,69 +61,69 @@ public final class Holder implements Delegations {
       Supplier<ActorRef<SessionEvent>> session,
       Writes writes) {}
 
-  private final Around around;
-  private final Set<Rule> rules;
-  private final HeldCache cache;
+  private final Around context;
+  private final Set<DelegationClientSafetyRule> rules;
+  private final DelegationCache cache;
 
   /** Guarded by the cache's monitor. */
-  private final Reach reach = new Reach();
+  private final DelegationPrefetchSizer prefetchSizer = new DelegationPrefetchSizer();
 
-  private final long[] sharedUntil = new long[1 << WANTED_BITS];
-  private volatile Optional<Terms> terms = Optional.empty();
+  private final long[] sharedUntil = new long[1 << SHARED_SLOT_BITS];
+  private volatile Optional<DelegationLeaseRenewer> leases = Optional.empty();
 
   /**
    * The number of changes that are about to be sent, and whose cache keys are not registered yet.
    */
-  private int changesToCome;
+  private int pendingChanges;
 
   private final AtomicLong changes = new AtomicLong();
-  private final AtomicLong handOvers = new AtomicLong();
+  private final AtomicLong flushCount = new AtomicLong();
 
-  public Holder(Around around, Set<Rule> rules) {
-    this.around = around;
+  public Holder(Around context, Set<DelegationClientSafetyRule> rules) {
+    this.context = context;
     this.rules = rules;
-    this.cache = new HeldCache(rules);
-    Arrays.fill(sharedUntil, around.timer().nanos());
+    this.cache = new DelegationCache(rules);
+    Arrays.fill(sharedUntil, context.timer().nanos());
   }
 
   /** See {@link Attempt#holder}. */
   public long id() {
-    return around.id();
+    return context.id();
   }
 
   @Override
   public void takeFor(OuterCache outer) {
-    terms = Optional.of(new Terms(around, cache, outer, rules));
+    leases = Optional.of(new DelegationLeaseRenewer(context, cache, outer, rules));
   }
 
   @Override
   public boolean areTaken() {
-    return terms.isPresent() && around.cluster().view().protocol() >= Protocol.DELEGATIONS;
+    return leases.isPresent() && context.cluster().view().protocol() >= Protocol.DELEGATIONS;
   }
 
   @Override
   public CompletionStage<Void> end() {
-    return terms.map(Terms::end).orElseGet(Delegations.super::end);
+    return leases.map(DelegationLeaseRenewer::releaseAll).orElseGet(Delegations.super::end);
   }
 
   // ---- cache lookups
 
-  private long leftNanos(long inode) {
-    return terms.map(t -> t.leftNanos(PartitionId.numberOf(inode))).orElse(0L);
+  private long remainingNanos(long inode) {
+    return leases.map(t -> t.remainingNanos(PartitionId.numberOf(inode))).orElse(0L);
   }
 
   /** Returns the cached attributes, without this client's unreported writes. */
   public Optional<Attributes> attributes(long inode) {
     synchronized (cache) {
-      return cache.attributes(inode).filter(a -> leftNanos(inode) > 0);
+      return cache.attributes(inode).filter(a -> remainingNanos(inode) > 0);
     }
   }
 
   /** Returns the cached inode of a name; 0 if the name is known not to exist. */
   public OptionalLong target(long directory, Name name) {
     synchronized (cache) {
-      long inode = cache.lookup(directory, name, around.timer()::nanos);
-      return inode != HeldCache.UNKNOWN && leftNanos(directory) > 0
+      long inode = cache.lookup(directory, name, context.timer()::nanos);
+      return inode != DelegationCache.UNKNOWN && remainingNanos(directory) > 0
           ? OptionalLong.of(inode)
           : OptionalLong.empty();
     }
@@ -132,7 +132,8 @@ public final class Holder implements Delegations {
   /** Returns a page of a listing, if all its entries are cached. */
   public Optional<DirectoryPage> page(long directory, long afterCookie, int maxEntries) {
     synchronized (cache) {
-      return cache.page(directory, Math.max(0, afterCookie), maxEntries, i -> leftNanos(i) > 0);
+      return cache.page(
+          directory, Math.max(0, afterCookie), maxEntries, i -> remainingNanos(i) > 0);
     }
   }
 
@@ -141,7 +142,7 @@ public final class Holder implements Delegations {
    */
   public boolean keepsListing(long directory) {
     synchronized (cache) {
-      return leftNanos(directory) > 0 && !isShared(directory);
+      return remainingNanos(directory) > 0 && !isShared(directory);
     }
   }
 
@@ -150,7 +151,7 @@ public final class Holder implements Delegations {
    */
   public Optional<ListedOpen> noteOpen(long file) {
     synchronized (cache) {
-      return cache.noteOpen(file).filter(open -> leftNanos(file) > 0);
+      return cache.recordOpen(file).filter(open -> remainingNanos(file) > 0);
     }
   }
 
@@ -169,7 +170,9 @@ public final class Holder implements Delegations {
    */
   public Unopened unopened(long directory, long afterCookie) {
     synchronized (cache) {
-      return leftNanos(directory) > 0 ? cache.unopened(directory, afterCookie) : Unopened.NOTHING;
+      return remainingNanos(directory) > 0
+          ? cache.unopened(directory, afterCookie)
+          : Unopened.NOTHING;
     }
   }
 
@@ -180,7 +183,7 @@ public final class Holder implements Delegations {
    */
   public boolean misses(long inode, Name xattr, boolean isInherited) {
     synchronized (cache) {
-      return cache.misses(inode, xattr, isInherited) && leftNanos(inode) > 0;
+      return cache.lacksXattr(inode, xattr, isInherited) && remainingNanos(inode) > 0;
     }
   }
 
@@ -200,15 +203,15 @@ public final class Holder implements Delegations {
    */
   public long aloneSince(long inode) {
     synchronized (cache) {
-      long since = cache.aloneSince(inode);
-      return since != 0 && leftNanos(inode) > 0 ? since : 0;
+      long since = cache.soleWriterSince(inode);
+      return since != 0 && remainingNanos(inode) > 0 ? since : 0;
     }
   }
 
   /** Whether this client is the sole writer of a file that no other client has open. */
   public boolean isExclusive(long inode) {
     synchronized (cache) {
-      return cache.isExclusive(inode) && leftNanos(inode) > 0;
+      return cache.isExclusive(inode) && remainingNanos(inode) > 0;
     }
   }
 
@@ -222,21 +225,21 @@ public final class Holder implements Delegations {
   /** Numbers the unbroken series of leases from the inode's partition, starting at 1. */
   public long tenure(long inode) {
     synchronized (cache) {
-      return terms.map(t -> t.tenure(PartitionId.numberOf(inode))).orElse(1L);
+      return leases.map(t -> t.generation(PartitionId.numberOf(inode))).orElse(1L);
     }
   }
 
   /** The MRC's number of the lease from the inode's partition; 0 if there is none. */
   public long termNumber(long inode) {
     synchronized (cache) {
-      return terms.map(t -> t.number(PartitionId.numberOf(inode))).orElse(0L);
+      return leases.map(t -> t.number(PartitionId.numberOf(inode))).orElse(0L);
     }
   }
 
   /** The minimum remaining time of the lease from the inode's partition. */
   public long termLeftNanos(long inode) {
     synchronized (cache) {
-      return leftNanos(inode);
+      return remainingNanos(inode);
     }
   }
 
@@ -246,25 +249,25 @@ public final class Holder implements Delegations {
     long left;
     synchronized (cache) {
       held = cache.attributes(shown.inode());
-      left = leftNanos(shown.inode());
+      left = remainingNanos(shown.inode());
     }
-    return held.map(around.writes()::overlay).filter(shown::equals).isPresent() ? left : 0;
+    return held.map(context.writes()::overlay).filter(shown::equals).isPresent() ? left : 0;
   }
 
   @Override
   public long validNanos(long directory, Name name, long inode) {
     synchronized (cache) {
-      return cache.entry(directory, name) == inode ? leftNanos(directory) : 0;
+      return cache.entry(directory, name) == inode ? remainingNanos(directory) : 0;
     }
   }
 
   private boolean isShared(long inode) {
-    return around.timer().nanos() - sharedUntil[Subjects.slot(inode, WANTED_BITS)] < 0;
+    return context.timer().nanos() - sharedUntil[DelegationKeys.slot(inode, SHARED_SLOT_BITS)] < 0;
   }
 
-  private void share(Collection<Long> subjects) {
-    long until = around.timer().nanos() + SHARED_NANOS;
-    subjects.forEach(any -> sharedUntil[Subjects.slot(any, WANTED_BITS)] = until);
+  private void markShared(Collection<Long> subjects) {
+    long until = context.timer().nanos() + SHARED_NANOS;
+    subjects.forEach(any -> sharedUntil[DelegationKeys.slot(any, SHARED_SLOT_BITS)] = until);
   }
 
   // ---- buffered changes
@@ -293,24 +296,26 @@ public final class Holder implements Delegations {
       int partition,
       FileTime now,
       OptionalInt uid,
-      Function<Forecast, Optional<Foreseen>> wish,
+      Function<Forecast, Optional<Foreseen>> operation,
       Predicate<Foreseen> backlog) {
     synchronized (cache) {
-      if ((changesToCome > 0 && rules.contains(Rule.MIND_CHANGES_TO_COME))
-          || terms.map(t -> t.leftNanos(partition)).orElse(0L) <= 0) {
+      if ((pendingChanges > 0 && rules.contains(DelegationClientSafetyRule.MIND_CHANGES_TO_COME))
+          || leases.map(t -> t.remainingNanos(partition)).orElse(0L) <= 0) {
         return new Deferral.None();
       }
-      Optional<KeyRights> rights = KeyRights.of(cache, around.cluster().grant());
+      Optional<LocalPermissionChecker> rights =
+          LocalPermissionChecker.of(cache, context.cluster().grant());
       Forecast forecast = new Forecast(cache, partition, now, uid, rights);
       Optional<Foreseen> change =
-          wish.apply(forecast)
+          operation
+              .apply(forecast)
               .filter(
-                  c -> rights.map(r -> r.allow(c.change(), around.session().get())).orElse(true))
+                  c -> rights.map(r -> r.allow(c.change(), context.session().get())).orElse(true))
               .filter(backlog);
       if (change.isPresent()) {
-        cache.deferred(change.get());
-        terms.orElseThrow().claims(partition).used(around.timer().nanos());
-        reach.deferred();
+        cache.applyLocally(change.get());
+        leases.orElseThrow().claims(partition).used(context.timer().nanos());
+        prefetchSizer.onChangeBuffered();
         changes.incrementAndGet();
         return new Deferral.Made(change.get());
       }
@@ -319,7 +324,9 @@ public final class Holder implements Delegations {
           ? new Deferral.None()
           : new Deferral.Unclaimed(
               forecast.unclaimed(),
-              forecast.likely(reach.next()).stream().filter(i -> !isShared(i)).toList());
+              forecast.prefetchCandidates(prefetchSizer.next()).stream()
+                  .filter(i -> !isShared(i))
+                  .toList());
     }
   }
 
@@ -334,20 +341,20 @@ public final class Holder implements Delegations {
             .limit(VolumeCommand.MAX_CLAIMED)
             .toList();
     OptionalLong stamp = asks(partition);
-    long number = terms.orElseThrow().nextClaim(partition.number());
-    CompletionStage<Result<Claimed>> answer =
-        around
+    long number = leases.orElseThrow().nextClaim(partition.number());
+    CompletionStage<Result<Claimed>> reply =
+        context
             .cluster()
             .askVolume(partition, r -> new VolumeCommand.Claim(id(), inodes, r, number));
-    return answer.thenApply(
+    return reply.thenApply(
         result -> {
           List<Attributes> given =
               result instanceof Result.Ok<Claimed>(Claimed c) ? c.inodes() : List.of();
           synchronized (cache) {
-            if (terms.orElseThrow().claims(partition.number()).accepts(number)) {
-              stamp.ifPresent(s -> cache.claimed(partition.number(), s, given));
+            if (leases.orElseThrow().claims(partition.number()).accepts(number)) {
+              stamp.ifPresent(s -> cache.onClaimed(partition.number(), s, given));
             }
-            share(
+            markShared(
                 wanted.inodes().stream()
                     .filter(i -> given.stream().noneMatch(a -> a.inode() == i))
                     .toList());
@@ -359,8 +366,8 @@ public final class Holder implements Delegations {
   /** Records that the MRC has applied buffered changes of these cache keys. */
   public void handedOver(List<Long> subjects) {
     synchronized (cache) {
-      cache.handedOver(subjects);
-      handOvers.incrementAndGet();
+      cache.onFlushed(subjects);
+      flushCount.incrementAndGet();
     }
   }
 
@@ -368,7 +375,7 @@ public final class Holder implements Delegations {
    * Drops the partition's cache, because the MRC did not apply some buffered changes as predicted.
    */
   public void misled(int partition) {
-    terms.ifPresent(t -> t.forget(partition));
+    leases.ifPresent(t -> t.invalidatePartition(partition));
   }
 
   /** Stops buffering in the partition until new exclusive delegations are granted. */
@@ -380,7 +387,7 @@ public final class Holder implements Delegations {
 
   /** Grows with each {@link #handedOver}. */
   public long handOvers() {
-    return handOvers.get();
+    return flushCount.get();
   }
 
   /** Whether the cache key has an unflushed change. */
@@ -392,16 +399,19 @@ public final class Holder implements Delegations {
 
   /** Returns the partitions that have unflushed changes. */
   public List<Integer> behind() {
-    return around.writes().behind();
+    return context.writes().behind();
   }
 
   /** Completes when the MRC has all changes now buffered for these partitions, or with EIO. */
   public CompletionStage<Result<Done>> handOver(List<Integer> partitions) {
     CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
-    for (int partition : rules.contains(Rule.DEFERRED_FIRST) ? partitions : List.<Integer>of()) {
+    for (int partition :
+        rules.contains(DelegationClientSafetyRule.DEFERRED_FIRST)
+            ? partitions
+            : List.<Integer>of()) {
       all =
           all.thenCombine(
-              around.writes().handOver(partition), (a, b) -> a instanceof Result.Ok<Done> ? b : a);
+              context.writes().handOver(partition), (a, b) -> a instanceof Result.Ok<Done> ? b : a);
     }
     return all;
   }
@@ -410,11 +420,11 @@ public final class Holder implements Delegations {
    * Suspends buffering from when a change is requested until it {@linkplain #begins begins}.
    * Otherwise that change would overtake buffered changes that were computed without it.
    *
-   * @param more 1 before, -1 afterwards
+   * @param delta 1 before, -1 afterwards
    */
-  public void changesToCome(int more) {
+  public void changesToCome(int delta) {
     synchronized (cache) {
-      changesToCome += more;
+      pendingChanges += delta;
     }
   }
 
@@ -424,7 +434,7 @@ public final class Holder implements Delegations {
    * Returns the stamp for a request that is about to be sent; empty if it will earn no delegation.
    */
   public OptionalLong asks(PartitionId partition) {
-    if (!areTaken() || !terms.orElseThrow().use(partition.number())) {
+    if (!areTaken() || !leases.orElseThrow().use(partition.number())) {
       return OptionalLong.empty();
     }
     synchronized (cache) {
@@ -438,22 +448,22 @@ public final class Holder implements Delegations {
    * @param stamp taken before the request was sent
    */
   public void read(
-      PartitionId partition, long stamp, VolumeCommand.Asked command, Result<?> answer) {
+      PartitionId partition, long stamp, VolumeCommand.Asked command, Result<?> reply) {
     synchronized (cache) {
-      cache.read(partition.number(), stamp, command, answer);
+      cache.onReadReply(partition.number(), stamp, command, reply);
     }
   }
 
   /** Renews the lease early, because the partition's master did not reply or no longer serves. */
   public void doubt(PartitionId partition) {
-    terms.ifPresent(t -> t.doubt(partition.number()));
+    leases.ifPresent(t -> t.suspectFailover(partition.number()));
   }
 
   /** Registers a change before its first attempt; {@link #ended} follows. */
   public OwnChange begins(PartitionId partition, VolumeCommand.Change command) {
     synchronized (cache) {
-      OwnChange change = cache.begins(partition.number(), command);
-      change.wantsAlone =
+      OwnChange change = cache.beginChange(partition.number(), command);
+      change.requestsSoleWriter =
           command instanceof VolumeCommand.CreateFile
               || (command instanceof VolumeCommand.ReportSize c
                   && !c.handsBack()
@@ -465,7 +475,7 @@ public final class Holder implements Delegations {
   /** Like {@link #begins}, for a truncate. */
   public OwnChange truncateBegins(long inode) {
     synchronized (cache) {
-      return cache.truncateBegins(inode);
+      return cache.beginTruncate(inode);
     }
   }
 
@@ -474,9 +484,9 @@ public final class Holder implements Delegations {
    *
    * @param isFirst whether the change was sent only once
    */
-  public void ended(OwnChange change, Result<?> answer, boolean isFirst) {
+  public void ended(OwnChange change, Result<?> reply, boolean isFirst) {
     synchronized (cache) {
-      cache.ended(change, answer, isFirst);
+      cache.endChange(change, reply, isFirst);
     }
     if (!change.isReport()) {
       changes.incrementAndGet();
@@ -492,10 +502,10 @@ public final class Holder implements Delegations {
   public void recalled(PartitionId partition, Recall recall) {
     if (recall.cause() != Recall.Cause.ROOM) {
       synchronized (cache) {
-        share(recall.alone());
-        share(recall.subjects());
+        markShared(recall.alone());
+        markShared(recall.subjects());
       }
     }
-    terms.ifPresent(t -> t.recalled(partition.number(), recall));
+    leases.ifPresent(t -> t.onRecall(partition.number(), recall));
   }
 }

@@ -9,7 +9,8 @@ import java.util.concurrent.CompletionStage;
  */
 public interface OuterCache {
   /**
-   * Completes when the cache no longer serves these {@link io.troupe.actors.delegation.Subjects}.
+   * Completes when the cache no longer serves these {@link
+   * io.troupe.actors.delegation.DelegationKeys}.
    *
    * @param changed false if they may be unchanged
    */

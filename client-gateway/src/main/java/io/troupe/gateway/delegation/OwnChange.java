@@ -1,6 +1,6 @@
 package io.troupe.gateway.delegation;
 
-import io.troupe.actors.delegation.Subjects;
+import io.troupe.actors.delegation.DelegationKeys;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.VolumeCommand;
@@ -16,18 +16,18 @@ import java.util.Optional;
  */
 public final class OwnChange {
   /** A name in a directory. */
-  record Place(long directory, Name name) {
+  record EntryName(long directory, Name name) {
     long subject() {
-      return Subjects.ofName(directory, name);
+      return DelegationKeys.ofName(directory, name);
     }
   }
 
   final Optional<VolumeCommand.Change> command;
   final int partition;
   final long stamp;
-  final List<Place> places = new ArrayList<>(2);
+  final List<EntryName> names = new ArrayList<>(2);
 
-  /** The inodes that the names referred to, or {@link HeldCache#UNKNOWN}. */
+  /** The inodes that the names referred to, or {@link DelegationCache#UNKNOWN}. */
   final List<Long> targets = new ArrayList<>(2);
 
   /** The affected inodes, with their attributes if those were cached. */
@@ -36,7 +36,7 @@ public final class OwnChange {
   /** Whether the change removes a name of an unknown inode, so that any inode may be affected. */
   boolean isBlind;
 
-  boolean wantsAlone;
+  boolean requestsSoleWriter;
 
   OwnChange(Optional<VolumeCommand.Change> command, int partition, long stamp) {
     this.command = command;
@@ -46,7 +46,7 @@ public final class OwnChange {
 
   /** See {@link io.troupe.actors.volume.Attempt#alone}. */
   public boolean wantsAlone() {
-    return wantsAlone;
+    return requestsSoleWriter;
   }
 
   /**
@@ -60,7 +60,7 @@ public final class OwnChange {
   /**
    * Whether new inodes in the directory may afterwards inherit something that only the MRC knows.
    */
-  boolean mayChangeHeritage() {
+  boolean mayChangeInheritance() {
     return switch (command.orElse(null)) {
       case VolumeCommand.SetXattr c -> true;
       case VolumeCommand.SetAttributes c -> c.change().newFileReplicas() != 0;
@@ -68,7 +68,7 @@ public final class OwnChange {
     };
   }
 
-  boolean takesNames() {
+  boolean removesNames() {
     return switch (command.orElse(null)) {
       case VolumeCommand.Unlink c -> true;
       case VolumeCommand.RemoveDirectory c -> true;
@@ -79,7 +79,7 @@ public final class OwnChange {
 
   List<Long> subjects() {
     List<Long> all = new ArrayList<>(inodes.keySet());
-    places.forEach(p -> all.add(p.subject()));
+    names.forEach(p -> all.add(p.subject()));
     return all;
   }
 }

@@ -12,8 +12,8 @@ public record CheckedContent(long bytes, long mended, long damagedObjects, long 
   public static final CheckedContent NOTHING = new CheckedContent(0, 0, 0);
 
   /** Creates a result in which all replicas were compared. */
-  public CheckedContent(long bytes, long mended, long damagedObjects) {
-    this(bytes, mended, damagedObjects, 0);
+  public CheckedContent(long bytes, long repaired, long damagedObjects) {
+    this(bytes, repaired, damagedObjects, 0);
   }
 
   public CheckedContent and(CheckedContent other) {

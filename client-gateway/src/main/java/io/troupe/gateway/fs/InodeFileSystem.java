@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.access.Rights;
+import io.troupe.actors.access.AccessBits;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -54,7 +54,7 @@ public interface InodeFileSystem {
   /**
    * Authorizes and audits an open. Must be called before a file or directory is opened for a user.
    *
-   * @param rights a mask of {@link Rights}
+   * @param rights a mask of {@link AccessBits}
    */
   default CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
     return CompletableFuture.completedFuture(Result.ok(Done.DONE));

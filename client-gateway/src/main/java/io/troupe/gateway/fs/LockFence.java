@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.access.Steps;
+import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -9,12 +9,12 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.stream.TransferResult;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.io.ObjectIo;
-import io.troupe.gateway.opens.Handles;
+import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.session.SessionLeases;
+import io.troupe.gateway.session.SessionLeaseRenewer;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
@@ -37,15 +37,20 @@ final class LockFence {
   private static final Logger LOG = LoggerFactory.getLogger(LockFence.class);
 
   private final VolumeId volume;
-  private final SessionLeases leases;
+  private final SessionLeaseRenewer leases;
   private final Mrc mrc;
-  private final Handles files;
+  private final OpenFileTable files;
   private final LongPredicate isLocked;
 
   /** By inode, the handles whose locks were revoked. */
   private final Map<Long, List<Long>> lost = new ConcurrentHashMap<>();
 
-  LockFence(VolumeId volume, SessionLeases leases, Mrc mrc, Handles files, LongPredicate isLocked) {
+  LockFence(
+      VolumeId volume,
+      SessionLeaseRenewer leases,
+      Mrc mrc,
+      OpenFileTable files,
+      LongPredicate isLocked) {
     this.volume = volume;
     this.leases = leases;
     this.mrc = mrc;
@@ -53,7 +58,7 @@ final class LockFence {
     this.isLocked = isLocked;
   }
 
-  void lost(long inode, List<Lock> locks) {
+  void onLocksLost(long inode, List<Lock> locks) {
     LOG.error(
         "volume={} inode={} event=locks-lost effect=\"the file gives EIO until the programs that had locks close it\"",
         volume,
@@ -110,20 +115,21 @@ final class LockFence {
   }
 
   /** Runs a call on the data of an open file, unless its locks are lost. */
-  <T> CompletionStage<Result<T>> ofHandle(long handle, Supplier<CompletionStage<Result<T>>> call) {
+  <T> CompletionStage<Result<T>> guardHandle(
+      long handle, Supplier<CompletionStage<Result<T>>> call) {
     OpenInode open = files.ofHandle(handle);
-    return open == null ? call.get() : ofInode(open.file().inode(), call);
+    return open == null ? call.get() : guardInode(open.file().inode(), call);
   }
 
-  <T> CompletionStage<Result<T>> ofInode(long inode, Supplier<CompletionStage<Result<T>>> call) {
+  <T> CompletionStage<Result<T>> guardInode(long inode, Supplier<CompletionStage<Result<T>>> call) {
     return isLocked.test(inode) ? withLease(inode, call) : unlessLost(inode, call);
   }
 
   /** Runs a call under a valid lease, even if the file has no locks yet. */
   <T> CompletionStage<Result<T>> withLease(long inode, Supplier<CompletionStage<Result<T>>> call) {
-    return leases.leftNanos(inode) > 0
+    return leases.remainingNanos(inode) > 0
         ? unlessLost(inode, call)
-        : Steps.then(awaitLease(inode), done -> unlessLost(inode, call));
+        : AsyncResults.then(awaitLease(inode), done -> unlessLost(inode, call));
   }
 
   private <T> CompletionStage<Result<T>> unlessLost(
@@ -142,46 +148,47 @@ final class LockFence {
   CompletionStage<Result<Done>> awaitLease(long inode) {
     return mrc.whileUnanswered(
         () ->
-            leases.leftNanos(inode) > 0
-                ? Steps.ok(Done.DONE)
-                : Steps.then(
+            leases.remainingNanos(inode) > 0
+                ? AsyncResults.ok(Done.DONE)
+                : AsyncResults.then(
                     leases.renew(PartitionId.ofInode(volume, inode)),
                     renewed ->
-                        leases.leftNanos(inode) > 0
-                            ? Steps.ok(Done.DONE)
-                            : Steps.failed(Errno.EAGAIN, "the session was renewed too late")));
+                        leases.remainingNanos(inode) > 0
+                            ? AsyncResults.ok(Done.DONE)
+                            : AsyncResults.failed(
+                                Errno.EAGAIN, "the session was renewed too late")));
   }
 
   /**
    * Wraps the OSD transport, so that no OSD begins a request for a locked file after the lease
    * expires.
    */
-  ObjectIo around(ObjectIo below) {
+  ObjectIo wrap(ObjectIo below) {
     return new ObjectIo() {
       @Override
-      public CompletionStage<Result<Transfer>> transfer(
-          OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
+      public CompletionStage<Result<TransferResult>> transfer(
+          OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
         if (request.rewrite().isPresent()) { // the OSD never applies a replay over later writes
-          return below.transfer(osd, request, memory, patience);
+          return below.transfer(osd, request, memory, timeout);
         }
         long inode = request.file().inode();
         // A request may take twice its timeout. A loss is recorded before the lease is renewed.
-        long limit = isLocked.test(inode) ? leases.leftNanos(inode) / 2 : Long.MAX_VALUE;
+        long limit = isLocked.test(inode) ? leases.remainingNanos(inode) / 2 : Long.MAX_VALUE;
         if (isLost(inode)) {
           return CompletableFuture.completedFuture(failure(inode));
         }
         return limit <= 0
-            ? Steps.failed(Errno.EBUSY, "no MRC has confirmed the locks on inode " + inode)
+            ? AsyncResults.failed(Errno.EBUSY, "no MRC has confirmed the locks on inode " + inode)
             : below.transfer(
                 osd,
                 request,
                 memory,
-                limit < patience.toNanos() ? Duration.ofNanos(limit) : patience);
+                limit < timeout.toNanos() ? Duration.ofNanos(limit) : timeout);
       }
 
       @Override
-      public boolean isThere(OsdId osd) {
-        return below.isThere(osd);
+      public boolean isAlive(OsdId osd) {
+        return below.isAlive(osd);
       }
     };
   }

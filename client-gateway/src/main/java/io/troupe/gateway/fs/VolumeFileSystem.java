@@ -26,40 +26,40 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.backlog.BacklogShelf;
-import io.troupe.gateway.backlog.Backlogs;
-import io.troupe.gateway.backlog.ChangeCalls;
-import io.troupe.gateway.backlog.HeldReads;
-import io.troupe.gateway.backlog.RefusedChanges;
-import io.troupe.gateway.content.Drain;
-import io.troupe.gateway.content.FileContent;
-import io.troupe.gateway.content.FileLeases;
-import io.troupe.gateway.content.FileSpace;
-import io.troupe.gateway.content.Flush;
-import io.troupe.gateway.content.Flushing;
-import io.troupe.gateway.content.KeptMemory;
+import io.troupe.gateway.backlog.CachingMetadataReader;
+import io.troupe.gateway.backlog.MetadataChangeRouter;
+import io.troupe.gateway.backlog.MetadataWriteBack;
+import io.troupe.gateway.backlog.RefusedChangeTracker;
+import io.troupe.gateway.content.DataWriteBack;
+import io.troupe.gateway.content.FileDelegationView;
+import io.troupe.gateway.content.FileFlusher;
+import io.troupe.gateway.content.FileSpaceQueries;
+import io.troupe.gateway.content.FlushLevel;
+import io.troupe.gateway.content.FlushSafetyRules;
+import io.troupe.gateway.content.OpenFileIo;
 import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.Rewrites;
-import io.troupe.gateway.content.Rules;
-import io.troupe.gateway.content.Vouching;
-import io.troupe.gateway.content.WriteBack;
-import io.troupe.gateway.content.WriteRecovery;
+import io.troupe.gateway.content.QuotaVoucherClient;
+import io.troupe.gateway.content.WriteDrainReason;
+import io.troupe.gateway.content.WriteJournalRecovery;
+import io.troupe.gateway.content.WriteMemoryBudget;
+import io.troupe.gateway.content.WriteReplayer;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.Holder;
-import io.troupe.gateway.io.Guarded;
+import io.troupe.gateway.io.BackgroundTaskGuard;
 import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.locks.ClientLocks;
-import io.troupe.gateway.opens.ContentPrefetch;
-import io.troupe.gateway.opens.Handles;
-import io.troupe.gateway.opens.OpenAhead;
-import io.troupe.gateway.opens.Opener;
+import io.troupe.gateway.opens.FileOpener;
+import io.troupe.gateway.opens.OpenFileTable;
+import io.troupe.gateway.opens.SmallFilePrefetcher;
+import io.troupe.gateway.opens.SpeculativeFileOpener;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.ports.MrcClock;
-import io.troupe.gateway.session.SessionLeases;
+import io.troupe.gateway.ports.MrcSyncedClock;
+import io.troupe.gateway.session.SessionLeaseRenewer;
 import io.troupe.gateway.succession.Memo;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.gateway.watch.Feeds;
@@ -81,43 +81,43 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeFileSystem.class);
 
   /** More changes than an editor makes to save a file. */
-  private static final int IN_A_ROW = 8;
+  private static final int BURST_THRESHOLD = 8;
 
   private final VolumeId volume;
   private final ClusterPort cluster;
   private final Mrc mrc;
   private final Timer timer;
-  private final MrcClock clock;
-  private final Partitions partitions;
-  private final Usages usages;
-  private final FileSpace space;
-  private final Checker checker;
-  private final Handles files;
-  private final Opener opener;
-  private final OpenAhead openAhead;
-  private final ContentPrefetch prefetch;
-  private final AttributeCalls attributes;
-  private final ContentCalls calls;
-  private final NameCalls names;
+  private final MrcSyncedClock clock;
+  private final PartitionBroadcaster partitionBroadcaster;
+  private final VolumeUsageCollector volumeUsageCollector;
+  private final FileSpaceQueries space;
+  private final FileScrubClient fileScrubClient;
+  private final OpenFileTable files;
+  private final FileOpener opener;
+  private final SpeculativeFileOpener speculativeFileOpener;
+  private final SmallFilePrefetcher prefetch;
+  private final InodeAttributeOperations attributes;
+  private final FileHandleOperations calls;
+  private final DirectoryOperations names;
   private final ClientLocks locks;
-  private final SessionLeases sessionLeases;
-  private final SessionState sessionState;
+  private final SessionLeaseRenewer sessionLeaseRenewer;
+  private final SessionOpensAndLocks sessionOpensAndLocks;
   private final LockFence fence;
-  private final Flush flush;
+  private final FileFlusher flush;
   private final Holder holder;
-  private final SharedContent shared;
-  private final RangeCopies copies;
-  private final Backlogs backlogs;
-  private final RefusalErrors refusals;
-  private final HeldReads reads;
-  private final ChangeCalls changes;
-  private final Vouching vouching;
-  private final WriteBack writeBack;
-  private final WriteRecovery recovery;
+  private final DataCoherenceGuard coherence;
+  private final ServerSideCopyClient copies;
+  private final MetadataWriteBack metadataWriteBack;
+  private final RefusedChangeReporter refusals;
+  private final CachingMetadataReader reads;
+  private final MetadataChangeRouter changes;
+  private final QuotaVoucherClient quotaVoucherClient;
+  private final DataWriteBack writeBack;
+  private final WriteJournalRecovery recovery;
   private volatile Optional<JournalStore> journals = Optional.empty();
-  private volatile Optional<BacklogShelf> shelf = Optional.empty();
+  private volatile Optional<BacklogShelf> backlogStore = Optional.empty();
   private volatile boolean takesDelegations;
-  private volatile Uses uses;
+  private volatile OpenAuthorizationClient openAuthorizationClient;
 
   /**
    * Creates a file system without write replay.
@@ -143,8 +143,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         retry,
         session,
         clock,
-        Rules.ALL,
-        new KeptMemory(0, retry.limit(), retry.timer()));
+        FlushSafetyRules.ALL,
+        new WriteMemoryBudget(0, retry.limit(), retry.timer()));
   }
 
   /**
@@ -160,8 +160,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       Retry retry,
       ActorRef<SessionEvent> session,
       Clock clock,
-      KeptMemory memory) {
-    this(volume, cluster, mrc, io, retry, session, clock, Rules.ALL, memory);
+      WriteMemoryBudget memory) {
+    this(volume, cluster, mrc, io, retry, session, clock, FlushSafetyRules.ALL, memory);
   }
 
   VolumeFileSystem(
@@ -172,9 +172,19 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       Retry retry,
       ActorRef<SessionEvent> session,
       Clock clock,
-      Rules rules,
-      KeptMemory memory) {
-    this(volume, cluster, plain, io, retry, session, clock, rules, memory, HolderSetup.random());
+      FlushSafetyRules rules,
+      WriteMemoryBudget memory) {
+    this(
+        volume,
+        cluster,
+        plain,
+        io,
+        retry,
+        session,
+        clock,
+        rules,
+        memory,
+        DelegationClientSetup.random());
   }
 
   VolumeFileSystem(
@@ -185,13 +195,13 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       Retry retry,
       ActorRef<SessionEvent> session,
       Clock clock,
-      Rules rules,
-      KeptMemory memory,
-      HolderSetup setup) {
+      FlushSafetyRules rules,
+      WriteMemoryBudget memory,
+      DelegationClientSetup setup) {
     this.volume = volume;
     this.cluster = cluster;
     this.timer = retry.timer();
-    this.files = new Handles((file, d) -> flushes().opened(file, d));
+    this.files = new OpenFileTable((file, d) -> flusher().opened(file, d));
     this.holder =
         new Holder(
             new Holder.Around(
@@ -201,46 +211,52 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
                 retry.timer(),
                 clock,
                 this::session,
-                new OpenWrites(files, this::flushes, this::backlogs)),
+                new ClientDirtyStateAdapter(files, this::flusher, this::backlogs)),
             setup.rules());
     this.mrc = plain.heldBy(holder);
-    this.clock = new MrcClock(clock);
-    this.backlogs =
-        new Backlogs(
-            new Backlogs.Around(
+    this.clock = new MrcSyncedClock(clock);
+    this.metadataWriteBack =
+        new MetadataWriteBack(
+            new MetadataWriteBack.WriteBackContext(
                 volume, cluster, plain, holder, retry.timer(), this.clock, this::opener));
-    this.refusals = new RefusalErrors(backlogs.refused(), files);
-    backlogs.refused().onRefusal(refusals::refused);
-    this.reads = new HeldReads(volume, mrc, holder);
-    this.changes = new ChangeCalls(volume, mrc, Optional.of(backlogs));
-    this.partitions = new Partitions(volume, cluster);
-    this.usages = new Usages(volume, cluster, partitions, mrc, retry.timer());
-    this.sessionLeases =
-        new SessionLeases(volume, cluster, timer, clock, this.clock, this::sessionState);
-    this.fence = new LockFence(volume, sessionLeases, mrc, files, inode -> locks().isLocked(inode));
-    StripedIo io = unfenced.through(fence::around);
-    Rewrites rewrites = new Rewrites(io, memory);
-    this.flush = new Flush(cluster, mrc, retry, io::isThere, rules, rewrites, changes.backlogs());
-    this.space = new FileSpace(cluster, mrc);
-    this.checker = new Checker(cluster, mrc, volume, retry, io::isThere);
-    this.vouching =
-        new Vouching(
+    this.refusals = new RefusedChangeReporter(metadataWriteBack.refused(), files);
+    metadataWriteBack.refused().onRefusal(refusals::refused);
+    this.reads = new CachingMetadataReader(volume, mrc, holder);
+    this.changes = new MetadataChangeRouter(volume, mrc, Optional.of(metadataWriteBack));
+    this.partitionBroadcaster = new PartitionBroadcaster(volume, cluster);
+    this.volumeUsageCollector =
+        new VolumeUsageCollector(volume, cluster, partitionBroadcaster, mrc, retry.timer());
+    this.sessionLeaseRenewer =
+        new SessionLeaseRenewer(volume, cluster, timer, clock, this.clock, this::sessionState);
+    this.fence =
+        new LockFence(volume, sessionLeaseRenewer, mrc, files, inode -> locks().isLocked(inode));
+    StripedIo io = unfenced.withFilter(fence::wrap);
+    WriteReplayer writeReplayer = new WriteReplayer(io, memory);
+    this.flush =
+        new FileFlusher(cluster, mrc, retry, io::isAlive, rules, writeReplayer, changes.backlogs());
+    this.space = new FileSpaceQueries(cluster, mrc);
+    this.fileScrubClient = new FileScrubClient(cluster, mrc, volume, retry, io::isAlive);
+    this.quotaVoucherClient =
+        new QuotaVoucherClient(
             () -> cluster.has(volume, VolumeFeature.QUOTAS),
             mrc,
             retry.timer(),
             changes.backlogs());
-    this.uses = new Uses(volume, cluster, mrc, new HeldCapabilities(cluster, retry.timer()));
-    FileContent content = new FileContent(mrc, io, retry, this.clock, rewrites, vouching);
-    FileLeases leases =
-        new HolderLeases(
+    this.openAuthorizationClient =
+        new OpenAuthorizationClient(
+            volume, cluster, mrc, new HeldCapabilities(cluster, retry.timer()));
+    OpenFileIo content =
+        new OpenFileIo(mrc, io, retry, this.clock, writeReplayer, quotaVoucherClient);
+    FileDelegationView leases =
+        new FileDelegationAdapter(
             holder,
-            backlogs,
+            metadataWriteBack,
             () -> takesDelegations && cluster.view().protocol() >= Protocol.DELEGATIONS);
     this.writeBack =
-        new WriteBack(content, memory, leases, space::hasAmpleSpace, setup.writeBackRules());
-    this.recovery = new WriteRecovery(volume, writeBack);
+        new DataWriteBack(content, memory, leases, space::hasAmpleSpace, setup.writeBackRules());
+    this.recovery = new WriteJournalRecovery(volume, writeBack);
     this.opener =
-        new Opener(
+        new FileOpener(
             volume,
             cluster,
             mrc,
@@ -250,50 +266,56 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             flush,
             files,
             session,
-            sessionLeases,
+            sessionLeaseRenewer,
             changes.backlogs());
-    this.openAhead =
-        new OpenAhead(
+    this.speculativeFileOpener =
+        new SpeculativeFileOpener(
             opener,
             files,
             holder,
             retry.timer(),
             () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS && !cluster.isLimited());
-    this.prefetch = new ContentPrefetch(volume, openAhead, files, holder, unfenced, retry.timer());
-    this.attributes = new AttributeCalls(reads, changes, files, content, flush, writeBack);
+    this.prefetch =
+        new SmallFilePrefetcher(
+            volume, speculativeFileOpener, files, holder, unfenced, retry.timer());
+    this.attributes =
+        new InodeAttributeOperations(reads, changes, files, content, flush, writeBack);
     this.copies =
-        new RangeCopies(cluster, mrc, files, attributes, flush, retry.timer(), this.clock);
-    this.shared = new SharedContent(holder, files, attributes, flush, fence);
+        new ServerSideCopyClient(cluster, mrc, files, attributes, flush, retry.timer(), this.clock);
+    this.coherence = new DataCoherenceGuard(holder, files, attributes, flush, fence);
     this.calls =
-        new ContentCalls(
+        new FileHandleOperations(
             files, content, writeBack, flush, space, memory, attributes::clearPrivileges);
-    this.names = new NameCalls(volume, cluster, mrc, reads, changes, files, opener, calls);
+    this.names =
+        new DirectoryOperations(volume, cluster, mrc, reads, changes, files, opener, calls);
     this.locks =
         new ClientLocks(
-            new LocksAtMrc(volume, cluster, mrc, opener, files, flush, fence, attributes::get),
+            new MrcLockClient(volume, cluster, mrc, opener, files, flush, fence, attributes::get),
             retry.timer());
-    opener.atMrc().whenBegunAnew(locks::tellAll);
-    this.sessionState = new SessionState(volume, opener.atMrc(), openAhead, files, locks, fence);
+    opener.openTracker().onMrcRestart(locks::tellAll);
+    this.sessionOpensAndLocks =
+        new SessionOpensAndLocks(
+            volume, opener.openTracker(), speculativeFileOpener, files, locks, fence);
   }
 
-  private SessionState sessionState() {
-    return sessionState;
+  private SessionOpensAndLocks sessionState() {
+    return sessionOpensAndLocks;
   }
 
-  private Flush flushes() {
+  private FileFlusher flusher() {
     return flush;
   }
 
-  private Backlogs backlogs() {
-    return backlogs;
+  private MetadataWriteBack backlogs() {
+    return metadataWriteBack;
   }
 
-  private Opener opener() {
+  private FileOpener opener() {
     return opener;
   }
 
   private ActorRef<SessionEvent> session() {
-    return opener.atMrc().session();
+    return opener.openTracker().session();
   }
 
   /** Allows a cache to {@linkplain Delegations#takeFor enable delegations}. */
@@ -306,10 +328,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    *
    * @param defers whether this mount also uses metadata write-back, if it has delegations
    */
-  public void keepBacklogsIn(BacklogShelf place, boolean defers) {
-    shelf = Optional.of(place);
+  public void keepBacklogsIn(BacklogShelf store, boolean defers) {
+    backlogStore = Optional.of(store);
     if (defers) {
-      backlogs.begin(place, IN_A_ROW);
+      metadataWriteBack.enable(store, BURST_THRESHOLD);
     }
   }
 
@@ -332,21 +354,21 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public Optional<Succession> succession() {
     return Optional.of(
-        new TakeOver(
+        new VolumeTakeover(
             volume,
             cluster,
             mrc,
             timer,
             holder,
-            partitions,
+            partitionBroadcaster,
             files,
             opener,
             flush,
             locks,
             fence,
-            backlogs,
+            metadataWriteBack,
             refusals,
-            shelf,
+            backlogStore,
             writeBack,
             recovery,
             journals));
@@ -356,7 +378,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * Stores the capabilities that opens return in the cache that the client's reads and writes use.
    */
   public void keepCapabilitiesIn(HeldCapabilities capabilities) {
-    uses = new Uses(volume, cluster, mrc, capabilities);
+    openAuthorizationClient = new OpenAuthorizationClient(volume, cluster, mrc, capabilities);
   }
 
   @Override
@@ -366,7 +388,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
-    return uses.open(inode, uid, rights);
+    return openAuthorizationClient.open(inode, uid, rights);
   }
 
   @Override
@@ -396,7 +418,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   /** Reads a page of a partition's audit log, starting at an entry number. */
   public CompletionStage<Result<AuditPage>> audit(int partition, long from) {
     return cluster.view().protocol() < Protocol.GRANTS
-        ? Features.tooOld()
+        ? VolumeFeatureSwitch.unsupportedByCluster()
         : mrc.ask(new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
   }
 
@@ -416,14 +438,14 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** The client runs inside that node, so a restart of the node ends its session. */
   public void hostedBy(NodeProcess node) {
-    sessionLeases.hostedBy(node);
+    sessionLeaseRenewer.hostedBy(node);
   }
 
   /** Releases all opens and locks at the MRCs. Completes when they have answered, or failed to. */
   public CompletionStage<Result<Done>> endSession() {
-    String name = sessionLeases.name();
-    return Flush.together(
-        sessionLeases.end().stream()
+    String name = sessionLeaseRenewer.name();
+    return FileFlusher.allOf(
+        sessionLeaseRenewer.end().stream()
             .map(
                 p ->
                     mrc.<Done>whileUnanswered(
@@ -435,40 +457,41 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * Reports everything under a new actor, after a node without durable sessions gave up the old.
    */
   public void continueAs(ActorRef<SessionEvent> next) {
-    partitions.all().forEach(sessionState::mayHaveBeenClosed);
-    opener.atMrc().continueAs(next);
+    partitionBroadcaster.all().forEach(sessionOpensAndLocks::mayHaveBeenClosed);
+    opener.openTracker().continueAs(next);
     locks.tellAll();
   }
 
   /** Whether all opens and locks have been reported to the MRCs. */
   public boolean hasToldOpens() {
-    return opener.atMrc().hasTold() && locks.hasTold();
+    return opener.openTracker().hasReportedAll() && locks.hasTold();
   }
 
   /** Opens nothing more and releases what is open, in the background. Returns at once. */
   @Override
   public void close() {
     opener.close();
-    openAhead.clear();
+    speculativeFileOpener.clear();
     files.handles().forEach(this::release);
     locks.end();
     var unused =
-        Flush.together(files.all().stream().map(open -> open.drain(Drain.SYNC)).toList())
+        FileFlusher.allOf(
+                files.all().stream().map(open -> open.drain(WriteDrainReason.SYNC)).toList())
             .thenCompose(sent -> holder.handOver(holder.behind()))
-            .thenCompose(over -> holder.end());
+            .thenCompose(flushed -> holder.end());
   }
 
   /** Whether the volume is closed and has nothing left to send to the cluster. */
   public boolean isDone() {
-    return opener.isDone() && backlogs.behind().isEmpty();
+    return opener.isDone() && metadataWriteBack.dirtyPartitions().isEmpty();
   }
 
   /** Stops retrying the flushes of released files, and logs the files that remain unflushed. */
   public void giveUp() {
-    files.giveUp();
-    backlogs.end();
-    writeBack.end(files.all());
-    recovery.end();
+    files.logUnflushed();
+    metadataWriteBack.close();
+    writeBack.close(files.all());
+    recovery.close();
   }
 
   private <T> CompletionStage<Result<T>> once(
@@ -498,19 +521,19 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<byte[]>> readLink(long inode) {
-    return reads.of(inode, r -> new VolumeCommand.ReadLink(inode, r));
+    return reads.readInode(inode, r -> new VolumeCommand.ReadLink(inode, r));
   }
 
   @Override
   public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {
     return holder.misses(inode, name, isAcl(name))
         ? CompletableFuture.completedFuture(Result.failed(Errno.ENODATA))
-        : reads.of(inode, r -> new VolumeCommand.GetXattr(inode, name, r));
+        : reads.readInode(inode, r -> new VolumeCommand.GetXattr(inode, name, r));
   }
 
   @Override
   public CompletionStage<Result<List<Name>>> listXattrs(long inode) {
-    return reads.of(inode, r -> new VolumeCommand.ListXattrs(inode, r));
+    return reads.readInode(inode, r -> new VolumeCommand.ListXattrs(inode, r));
   }
 
   // ---- changes of the namespace
@@ -563,7 +586,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> unlink(long parent, Name name) {
     // The MRC deletes a closed file faster.
-    return changes.unlink(parent, name, () -> opener.tellCloses(parent));
+    return changes.unlink(parent, name, () -> opener.flushCloses(parent));
   }
 
   @Override
@@ -618,7 +641,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    */
   public CompletionStage<Result<Done>> setReplicas(
       long inode, int copies, Consumer<ReplicasStatus> progress) {
-    return ReplicasPoll.untilDone(() -> setReplicas(inode, copies), progress);
+    return MigrationProgressPoller.untilDone(() -> setReplicas(inode, copies), progress);
   }
 
   /**
@@ -653,26 +676,26 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         () ->
             opened(
                 truncate
-                    ? fence.ofInode(inode, () -> opener.open(inode, true))
-                    : openAhead.open(inode)));
+                    ? fence.guardInode(inode, () -> opener.open(inode, true))
+                    : speculativeFileOpener.open(inode)));
   }
 
   private static CompletionStage<Result<OpenedFile>> opened(
-      CompletionStage<Result<Opener.Opened>> s) {
+      CompletionStage<Result<FileOpener.Opened>> s) {
     return s.thenApply(r -> r.map(o -> new OpenedFile(o.handle(), o.attributes())));
   }
 
   @Override
   public CompletionStage<Result<Done>> release(long handle) {
     OpenInode open = files.ofHandle(handle);
-    openAhead.forget(handle);
+    speculativeFileOpener.forget(handle);
     refusals.released(handle);
     CompletionStage<Result<Done>> released = opener.release(handle);
     return open == null
         ? released
         : released.thenApply(
             r -> {
-              vouching.giveBack(open, true);
+              quotaVoucherClient.returnSpare(open, true);
               closed(open.file().inode());
               return r;
             });
@@ -681,7 +704,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   /** Reports the last close at once if other clients may want the file's locks. */
   private void closed(long inode) {
     if (locks.isShared(inode) && files.ofInode(inode) == null) {
-      opener.tellCloses(inode);
+      opener.flushCloses(inode);
     }
   }
 
@@ -704,7 +727,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
     Memo memo = Memo.ofCall();
     return refusals.onInode(
-        inode, () -> fence.ofInode(inode, () -> opener.truncate(inode, sizeBytes, memo)));
+        inode, () -> fence.guardInode(inode, () -> opener.truncate(inode, sizeBytes, memo)));
   }
 
   // ---- file data
@@ -715,7 +738,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return refusals.onHandle(
         handle,
         () ->
-            shared.looking(
+            coherence.afterRevalidation(
                 handle,
                 () ->
                     prefetch.read(
@@ -736,7 +759,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return refusals.onHandle(
         handle,
         () ->
-            shared.writing(
+            coherence.coherentWrite(
                 handle, () -> calls.write(handle, offset, source, clearPrivileges, true)));
   }
 
@@ -746,7 +769,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return refusals.onHandle(
         handle,
         () ->
-            shared.writing(
+            coherence.coherentWrite(
                 handle, () -> calls.write(handle, offset, source, clearPrivileges, false)));
   }
 
@@ -757,9 +780,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return refusals.onHandle(
         handle,
         () ->
-            shared.telling(
+            coherence.thenReportSize(
                 handle,
-                shared.looking(handle, () -> calls.append(handle, source, clearPrivileges, memo))));
+                coherence.afterRevalidation(
+                    handle, () -> calls.append(handle, source, clearPrivileges, memo))));
   }
 
   @Override
@@ -768,9 +792,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return refusals.onHandle(
         handle,
         () ->
-            shared.telling(
+            coherence.thenReportSize(
                 handle,
-                shared.looking(
+                coherence.afterRevalidation(
                     handle,
                     () -> calls.allocate(handle, offset, length, keepsSize, clearPrivileges))));
   }
@@ -781,9 +805,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return refusals.onHandle(
         handle,
         () ->
-            shared.telling(
+            coherence.thenReportSize(
                 handle,
-                fence.ofHandle(
+                fence.guardHandle(
                     handle, () -> calls.punch(handle, offset, length, clearPrivileges))));
   }
 
@@ -799,7 +823,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
     return refusals.onHandle(
-        handle, () -> shared.looking(handle, () -> calls.seek(handle, offset, hole)));
+        handle, () -> coherence.afterRevalidation(handle, () -> calls.seek(handle, offset, hole)));
   }
 
   @Override
@@ -819,33 +843,36 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return syncFile(handle, Flushing.FSYNC);
+    return syncFile(handle, FlushLevel.FSYNC);
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
-    return syncFile(handle, Flushing.DATASYNC);
+    return syncFile(handle, FlushLevel.DATASYNC);
   }
 
-  private CompletionStage<Result<Done>> syncFile(long handle, Flushing how) {
+  private CompletionStage<Result<Done>> syncFile(long handle, FlushLevel level) {
     Memo memo = Memo.ofCall(); // the fence may continue on another thread
     return fence
-        .ofHandle(handle, () -> calls.fsync(handle, how, memo))
+        .guardHandle(handle, () -> calls.fsync(handle, level, memo))
         .thenApply(r -> refusals.fileSynced(handle, r));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsyncDirectory(long inode) {
     PartitionId partition = PartitionId.ofInode(volume, inode);
-    return backlogs
-        .handOverAndSync(partition.number())
+    return metadataWriteBack
+        .flushAndSync(partition.number())
         .thenCompose(
             result ->
                 result.equals(Result.ok(false))
                     ? mrc.sync(partition)
                     : CompletableFuture.completedFuture(result.map(isSynced -> Done.DONE)))
         .thenApply(
-            r -> flush.takeLoss(new FileId(volume, inode)) ? RefusedChanges.<Done>error(inode) : r)
+            r ->
+                flush.takeLoss(new FileId(volume, inode))
+                    ? RefusedChangeTracker.<Done>error(inode)
+                    : r)
         .thenApply(r -> refusals.inodeSynced(inode, r));
   }
 
@@ -855,8 +882,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         .sync()
         .thenCompose(
             content ->
-                partitions
-                    .ask(mrc::sync)
+                partitionBroadcaster
+                    .askAll(mrc::sync)
                     .thenApply(
                         all ->
                             content instanceof Result.Ok<Done>
@@ -871,9 +898,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * the opens to a restarted MRC.
    */
   public void report() {
-    Guarded.run("opens", opener.atMrc()::tick);
-    Guarded.run("locks", locks::tick);
-    Guarded.run("flush", () -> calls.report(clock.ownInstant()));
+    BackgroundTaskGuard.run("opens", opener.openTracker()::tick);
+    BackgroundTaskGuard.run("locks", locks::tick);
+    BackgroundTaskGuard.run("flush", () -> calls.report(clock.localInstant()));
     fence.forgetClosed();
   }
 
@@ -886,16 +913,16 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<VolumeStatistics>> statistics(long inode) {
-    return usages.statistics(() -> attributes.get(inode));
+    return volumeUsageCollector.statistics(() -> attributes.get(inode));
   }
 
   @Override
   public CompletionStage<Result<String>> describe(long inode) {
-    return new Describer(cluster, mrc, volume).describe(inode);
+    return new InodeInfoFormatter(cluster, mrc, volume).describe(inode);
   }
 
   @Override
   public CompletionStage<Result<CheckedContent>> check(long inode) {
-    return checker.check(inode);
+    return fileScrubClient.check(inode);
   }
 }

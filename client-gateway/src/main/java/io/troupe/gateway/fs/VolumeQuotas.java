@@ -38,12 +38,12 @@ import java.util.stream.Collectors;
  */
 public final class VolumeQuotas {
   /** The time within which clients and MRCs learn of a new feature. */
-  private static final Duration HEARD = Duration.ofSeconds(3);
+  private static final Duration PROPAGATION_DELAY = Duration.ofSeconds(3);
 
   private static final Duration POLL = Duration.ofMillis(200);
 
   /** Bounds the walks of a subtree in which other clients keep moving files. */
-  private static final int MOST_WALKS = 10;
+  private static final int MAX_WALKS = 10;
 
   /** Hard-linked files per walk: about 60 MB. */
   private static final int MAX_COUNTED = 500_000;
@@ -66,7 +66,7 @@ public final class VolumeQuotas {
 
   private VolumeRecord record() {
     if (cluster.view().protocol() < Protocol.GRANTS) {
-      await(Features.tooOld());
+      await(VolumeFeatureSwitch.unsupportedByCluster());
     }
     return cluster
         .view()
@@ -86,9 +86,9 @@ public final class VolumeQuotas {
     if (directory == FileId.ROOT_INODE) {
       return;
     }
-    enclose(directory, 0, List.of(directory));
-    for (int walks = 1; encloseAll(directory) > 0; walks++) {
-      if (walks == MOST_WALKS) {
+    markSubtree(directory, 0, List.of(directory));
+    for (int walks = 1; markDescendants(directory) > 0; walks++) {
+      if (walks == MAX_WALKS) {
         throw new FsException(
             Errno.EAGAIN, "other clients keep moving files in that directory; try again");
       }
@@ -107,7 +107,7 @@ public final class VolumeQuotas {
   public void noteDirectories() {
     var unused = record();
     if (cluster.view().protocol() < Protocol.RESILIENCE) {
-      var unusedCount = encloseAll(FileId.ROOT_INODE);
+      var unusedCount = markDescendants(FileId.ROOT_INODE);
       sync();
     }
   }
@@ -119,13 +119,13 @@ public final class VolumeQuotas {
   }
 
   /** Returns how many inodes were not in the tree yet. New ones inherit it from their directory. */
-  private long encloseAll(long tree) {
+  private long markDescendants(long tree) {
     long[] found = {0};
     walk(
         tree,
         (directory, all) ->
             found[0] +=
-                enclose(
+                markSubtree(
                     tree,
                     directory,
                     all.stream()
@@ -207,7 +207,7 @@ public final class VolumeQuotas {
         : Optional.of(page.orThrow());
   }
 
-  private long enclose(long tree, long parent, List<Long> inodes) {
+  private long markSubtree(long tree, long parent, List<Long> inodes) {
     inodes.stream()
         .collect(Collectors.groupingBy(inode -> PartitionId.ofInode(volume, inode)))
         .forEach(
@@ -231,8 +231,8 @@ public final class VolumeQuotas {
       if (limit.isNone()) {
         return;
       }
-      await(Features.change(cluster, known.name(), VolumeFeature.QUOTAS, true));
-      Thread.sleep(HEARD);
+      await(VolumeFeatureSwitch.change(cluster, known.name(), VolumeFeature.QUOTAS, true));
+      Thread.sleep(PROPAGATION_DELAY);
     }
     // Reverse order: until the first partition has the limit, it lends any amount to the others.
     for (PartitionId partition : known.partitionIds().reversed()) {

@@ -18,7 +18,7 @@ public record VolumeStatistics(long totalBytes, long freeBytes, long inodes, lon
   }
 
   /** Applies each limit of the quota that leaves less free than the current values. */
-  VolumeStatistics within(Quota quota) {
+  VolumeStatistics limitedBy(Quota quota) {
     Amount limit = quota.limit();
     Amount left = limit.minus(quota.used()).atLeast(Amount.NONE);
     boolean byBytes = limit.bytes() > 0 && left.bytes() <= freeBytes;

@@ -1,9 +1,9 @@
 /**
  * Authorizes the requests of untrusted clients, whose keys have a grant. Apart from object
- * requests, they reach a node only through its {@link io.troupe.gateway.gate.Gate}. {@link
- * io.troupe.gateway.gate.Screening} checks and rewrites each request, and {@link
- * io.troupe.actors.access.Permissions} has the POSIX rules. Anything that is not explicitly allowed
- * is refused.
+ * requests, they reach a node only through its {@link
+ * io.troupe.gateway.gate.ClientAuthorizationGate}. {@link io.troupe.gateway.gate.RequestAuthorizer}
+ * checks and rewrites each request, and {@link io.troupe.actors.access.PosixPermissions} has the
+ * POSIX rules. Anything that is not explicitly allowed is refused.
  */
 @NullMarked
 package io.troupe.gateway.gate;

@@ -7,7 +7,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectBatch;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.stream.TransferResult;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,11 +37,11 @@ public final class BatchingIo implements ObjectIo {
 
   private record Call(
       ObjectBatch.Member member,
-      Duration patience,
+      Duration timeout,
       long begunNanos,
-      CompletableFuture<Result<Transfer>> done) {}
+      CompletableFuture<Result<TransferResult>> done) {}
 
-  private final ObjectIo below;
+  private final ObjectIo delegate;
   private final BooleanSupplier isSupported;
   private final Timer timer;
 
@@ -53,8 +53,8 @@ public final class BatchingIo implements ObjectIo {
    *
    * @param isSupported whether all OSDs of the cluster understand batches
    */
-  public BatchingIo(ObjectIo below, BooleanSupplier isSupported, Timer timer) {
-    this.below = below;
+  public BatchingIo(ObjectIo delegate, BooleanSupplier isSupported, Timer timer) {
+    this.delegate = delegate;
     this.isSupported = isSupported;
     this.timer = timer;
   }
@@ -78,17 +78,17 @@ public final class BatchingIo implements ObjectIo {
   }
 
   @Override
-  public CompletionStage<Result<Transfer>> transfer(
-      OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
+  public CompletionStage<Result<TransferResult>> transfer(
+      OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
     CompletableFuture<?> earlier = batchedWrites.get(request.file());
     if (earlier == null
         && !(COLLECTED.isBound() && ObjectBatch.accepts(request) && isSupported.getAsBoolean())) {
-      return below.transfer(osd, request, memory, patience);
+      return delegate.transfer(osd, request, memory, timeout);
     }
     Call call =
         new Call(
             new ObjectBatch.Member(request, memory),
-            patience,
+            timeout,
             timer.nanos(),
             new CompletableFuture<>());
     if (earlier != null) {
@@ -109,8 +109,8 @@ public final class BatchingIo implements ObjectIo {
   }
 
   @Override
-  public boolean isThere(OsdId osd) {
-    return below.isThere(osd);
+  public boolean isAlive(OsdId osd) {
+    return delegate.isAlive(osd);
   }
 
   private void sendAll(OsdId osd, List<Call> calls) {
@@ -126,15 +126,16 @@ public final class BatchingIo implements ObjectIo {
   }
 
   private void send(OsdId osd, ObjectBatch batch, List<Call> calls) {
-    Duration patience = calls.stream().map(this::left).min(Comparator.naturalOrder()).orElseThrow();
+    Duration timeout =
+        calls.stream().map(this::remainingTimeout).min(Comparator.naturalOrder()).orElseThrow();
     // Encode inside a stage, so that a buffer that its owner has closed fails no other member.
     var unused =
         CompletableFuture.completedFuture(batch)
             .thenApply(ObjectBatch::encode)
             .thenCompose(
                 memory ->
-                    below
-                        .transfer(osd, batch.request(), memory, patience)
+                    delegate
+                        .transfer(osd, batch.request(), memory, timeout)
                         .thenApply(
                             r -> r.map(t -> batch.decodeReply(memory.asSlice(0, t.bytes())))))
             .whenComplete(
@@ -144,10 +145,10 @@ public final class BatchingIo implements ObjectIo {
                   }
                   for (int i = 0; i < calls.size(); i++) {
                     Call call = calls.get(i);
-                    if (result instanceof Result.Ok<List<Optional<Transfer>>>(var outcomes)
+                    if (result instanceof Result.Ok<List<Optional<TransferResult>>>(var outcomes)
                         && outcomes.get(i).isPresent()) {
                       call.done().complete(Result.ok(outcomes.get(i).get()));
-                    } else if (result instanceof Result.Failed<?> f && isOfOsd(f.errno())) {
+                    } else if (result instanceof Result.Failed<?> f && affectsWholeOsd(f.errno())) {
                       call.done().complete(f.as());
                     } else {
                       sendAlone(osd, call);
@@ -157,14 +158,15 @@ public final class BatchingIo implements ObjectIo {
   }
 
   /** Whether a single request would fail in the same way now. */
-  private static boolean isOfOsd(Errno errno) {
+  private static boolean affectsWholeOsd(Errno errno) {
     return errno == Errno.ETIMEDOUT || errno == Errno.EREMCHG;
   }
 
   private void sendAlone(OsdId osd, Call call) {
     var unused =
         CompletableFuture.completedFuture(call.member())
-            .thenCompose(m -> below.transfer(osd, m.request(), m.memory(), left(call)))
+            .thenCompose(
+                m -> delegate.transfer(osd, m.request(), m.memory(), remainingTimeout(call)))
             .whenComplete(
                 (result, failure) -> {
                   if (failure == null) {
@@ -176,8 +178,8 @@ public final class BatchingIo implements ObjectIo {
   }
 
   /** The timeout applies twice: while the request is queued, and while it awaits the reply. */
-  private Duration left(Call call) {
+  private Duration remainingTimeout(Call call) {
     long spent = timer.nanos() - call.begunNanos();
-    return Duration.ofNanos(Math.max(1, call.patience().toNanos() - spent / 2));
+    return Duration.ofNanos(Math.max(1, call.timeout().toNanos() - spent / 2));
   }
 }

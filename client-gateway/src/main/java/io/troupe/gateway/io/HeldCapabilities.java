@@ -1,7 +1,7 @@
 package io.troupe.gateway.io;
 
+import io.troupe.actors.access.AccessBits;
 import io.troupe.actors.access.Capability;
-import io.troupe.actors.access.Rights;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -26,22 +26,24 @@ import java.util.stream.Stream;
  * renewed before it expires. Thread-safe.
  */
 public final class HeldCapabilities {
-  private static final int MOST = 8_192;
+  private static final int MAX_ENTRIES = 8_192;
   private static final long RENEW_NANOS = Capability.VALIDITY.dividedBy(2).toNanos();
   private static final long USE_NANOS = Capability.VALIDITY.minusSeconds(5).toNanos();
 
   /** A capability, and the nodes to which it has been presented. */
-  record Held(byte[] signed, Capability says, long askedNanos, Set<Seen> seenBy) {}
+  record CachedCapability(
+      byte[] signed, Capability capability, long requestedNanos, Set<Recipient> presentedTo) {}
 
   /** Includes the OSD id, because a node stores capabilities separately for each replica set. */
-  record Seen(OsdId osd, Optional<NodeId> node) {}
+  record Recipient(OsdId osd, Optional<NodeId> node) {}
 
-  private record Subject(FileId file, int right) {}
+  private record CacheKey(FileId file, int right) {}
 
   private final ClusterPort cluster;
   private final Timer timer;
-  private final SequencedMap<Subject, Held> held = new LinkedHashMap<>();
-  private final Map<Subject, CompletableFuture<Result<Held>>> asked = new ConcurrentHashMap<>();
+  private final SequencedMap<CacheKey, CachedCapability> cache = new LinkedHashMap<>();
+  private final Map<CacheKey, CompletableFuture<Result<CachedCapability>>> renewals =
+      new ConcurrentHashMap<>();
 
   public HeldCapabilities(ClusterPort cluster, Timer timer) {
     this.cluster = cluster;
@@ -53,7 +55,8 @@ public final class HeldCapabilities {
     return ask(file, uid, rights).thenApply(result -> result.map(found -> Done.DONE));
   }
 
-  private CompletionStage<Result<Optional<Held>>> ask(FileId file, OptionalInt uid, int rights) {
+  private CompletionStage<Result<Optional<CachedCapability>>> ask(
+      FileId file, OptionalInt uid, int rights) {
     long now = timer.nanos();
     return cluster
         .askGate(file, uid, rights)
@@ -63,81 +66,87 @@ public final class HeldCapabilities {
                     signed ->
                         Capability.read(signed)
                             .map(
-                                says ->
-                                    keep(
-                                        new Held(
-                                            signed, says, now, ConcurrentHashMap.newKeySet())))));
+                                capability ->
+                                    put(
+                                        new CachedCapability(
+                                            signed,
+                                            capability,
+                                            now,
+                                            ConcurrentHashMap.newKeySet())))));
   }
 
-  private synchronized Held keep(Held fresh) {
-    subjects(fresh).forEach(subject -> held.putLast(subject, fresh));
-    while (held.size() > MOST) {
-      held.pollFirstEntry();
+  private synchronized CachedCapability put(CachedCapability fresh) {
+    keysOf(fresh).forEach(key -> cache.putLast(key, fresh));
+    while (cache.size() > MAX_ENTRIES) {
+      cache.pollFirstEntry();
     }
     return fresh;
   }
 
-  private synchronized Optional<Held> find(Subject subject) {
-    return Optional.ofNullable(held.get(subject));
+  private synchronized Optional<CachedCapability> find(CacheKey key) {
+    return Optional.ofNullable(cache.get(key));
   }
 
   /** Drops a capability that an OSD has refused. */
-  synchronized void forget(Held refused) {
-    subjects(refused).forEach(subject -> held.remove(subject, refused));
+  synchronized void invalidate(CachedCapability refused) {
+    keysOf(refused).forEach(key -> cache.remove(key, refused));
   }
 
-  private static Stream<Subject> subjects(Held capability) {
-    return capability.says().covered().stream()
+  private static Stream<CacheKey> keysOf(CachedCapability capability) {
+    return capability.capability().covered().stream()
         .flatMap(
             file ->
-                IntStream.of(Rights.READ, Rights.WRITE)
-                    .filter(capability.says()::allows)
-                    .mapToObj(right -> new Subject(file, right)));
+                IntStream.of(AccessBits.READ, AccessBits.WRITE)
+                    .filter(capability.capability()::allows)
+                    .mapToObj(right -> new CacheKey(file, right)));
   }
 
   /**
    * Returns a capability for that location version or a later one; EAGAIN if the MRC does not
    * reply.
    */
-  CompletionStage<Result<Held>> of(FileId file, int right, int view) {
-    Subject subject = new Subject(file, right);
+  CompletionStage<Result<CachedCapability>> get(FileId file, int right, int view) {
+    CacheKey key = new CacheKey(file, right);
     long now = timer.nanos();
-    Optional<Held> known =
-        find(subject).filter(h -> h.says().view() >= view && now - h.askedNanos() < USE_NANOS);
+    Optional<CachedCapability> known =
+        find(key)
+            .filter(h -> h.capability().view() >= view && now - h.requestedNanos() < USE_NANOS);
     if (known.isEmpty()) {
-      return renew(subject);
+      return renew(key);
     }
-    if (now - known.get().askedNanos() > RENEW_NANOS) {
-      var unused = renew(subject);
+    if (now - known.get().requestedNanos() > RENEW_NANOS) {
+      var unused = renew(key);
     }
     return CompletableFuture.completedFuture(Result.ok(known.get()));
   }
 
-  private CompletionStage<Result<Held>> renew(Subject subject) {
-    CompletableFuture<Result<Held>> mine = new CompletableFuture<>();
-    CompletableFuture<Result<Held>> underWay = asked.putIfAbsent(subject, mine);
-    if (underWay != null) {
-      return underWay;
+  private CompletionStage<Result<CachedCapability>> renew(CacheKey key) {
+    CompletableFuture<Result<CachedCapability>> mine = new CompletableFuture<>();
+    CompletableFuture<Result<CachedCapability>> inFlight = renewals.putIfAbsent(key, mine);
+    if (inFlight != null) {
+      return inFlight;
     }
     var unused =
-        ask(subject.file(), OptionalInt.empty(), subject.right())
+        ask(key.file(), OptionalInt.empty(), key.right())
             .exceptionally(e -> Result.failed(Errno.EIO, e.toString()))
             .thenAccept(
                 result -> {
-                  Result<Held> found =
+                  Result<CachedCapability> found =
                       switch (result) {
-                        case Result.Ok<Optional<Held>>(Optional<Held> given) ->
+                        case Result.Ok<Optional<CachedCapability>>(
+                                Optional<CachedCapability> given) ->
                             given
-                                .<Result<Held>>map(Result::ok)
+                                .<Result<CachedCapability>>map(Result::ok)
                                 .orElse(
                                     Result.failed(
                                         Errno.EACCES, "the file has set-user-id or set-group-id"));
-                        case Result.Failed<Optional<Held>> f -> f.as();
+                        case Result.Failed<Optional<CachedCapability>> f -> f.as();
                       };
-                  if (found instanceof Result.Failed<Held> f && f.errno() != Errno.EAGAIN) {
-                    find(subject).ifPresent(this::forget);
+                  if (found instanceof Result.Failed<CachedCapability> f
+                      && f.errno() != Errno.EAGAIN) {
+                    find(key).ifPresent(this::invalidate);
                   }
-                  asked.remove(subject);
+                  renewals.remove(key);
                   mine.complete(found);
                 });
     return mine;

@@ -3,14 +3,15 @@ package io.troupe.gateway.io;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.stream.TransferResult;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /**
  * Sends one request to an OSD. Thread-safe; failures are values. {@link StripedIo} splits a range
- * into requests, {@link BoundedIo} throttles and retries them, and {@link StreamedIo} sends them.
+ * into requests, {@link ThrottledObjectIo} throttles and retries them, and {@link ObjectStreamIo}
+ * sends them.
  */
 public interface ObjectIo {
   /**
@@ -18,17 +19,17 @@ public interface ObjectIo {
    * comes.
    *
    * @param memory has the request's length, and belongs to the call until the stage completes
-   * @param patience applies twice, in the send queue and then at the OSD, which does not start the
+   * @param timeout applies twice, in the send queue and then at the OSD, which does not start the
    *     request later
    */
-  CompletionStage<Result<Transfer>> transfer(
-      OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience);
+  CompletionStage<Result<TransferResult>> transfer(
+      OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout);
 
   /**
    * Whether the OSD has responded recently, so that a missing reply means slow rather than
    * unreachable.
    */
-  default boolean isThere(OsdId osd) {
+  default boolean isAlive(OsdId osd) {
     return false;
   }
 }

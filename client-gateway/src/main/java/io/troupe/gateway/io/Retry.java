@@ -25,13 +25,13 @@ import java.util.function.UnaryOperator;
  */
 public record Retry(Timer timer, Duration limit, Duration longest, boolean isHard) {
   /** About the time in which an OSD carries a few requests out. */
-  private static final Duration FIRST = Duration.ofMillis(2);
+  private static final Duration INITIAL_DELAY = Duration.ofMillis(2);
 
-  private static final Duration LONGEST = Duration.ofMillis(250);
+  private static final Duration MAX_DELAY = Duration.ofMillis(250);
 
   /** Creates a policy that eventually gives up. */
-  public Retry(Timer timer, Duration limit, Duration longest) {
-    this(timer, limit, longest, false);
+  public Retry(Timer timer, Duration limit, Duration totalLimit) {
+    this(timer, limit, totalLimit, false);
   }
 
   /** Creates a policy with the same timeout for live and unreachable peers. */
@@ -39,42 +39,43 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
     this(timer, limit, limit);
   }
 
-  private static final Set<Errno> AWAY_OR_BUSY =
+  private static final Set<Errno> TRANSIENT_ERRORS =
       EnumSet.of(Errno.EBUSY, Errno.EREMCHG, Errno.ETIMEDOUT);
 
   /** The retry state of one request. */
   public final class Tries {
     private final long begun = timer.awakeNanos();
-    private final BooleanSupplier isThere;
-    private Duration next = FIRST;
+    private final BooleanSupplier isAlive;
+    private Duration next = INITIAL_DELAY;
 
     /** When the peer was last known to be alive. */
-    private volatile long seen = begun;
+    private volatile long lastAliveNanos = begun;
 
-    private Tries(BooleanSupplier isThere) {
-      this.isThere = isThere;
+    private Tries(BooleanSupplier isAlive) {
+      this.isAlive = isAlive;
     }
 
     /** Returns the time left for attempts, which is never negative. */
-    Duration left() {
+    Duration remaining() {
       if (isHard) {
         return limit;
       }
       long now = timer.awakeNanos();
-      long left = Math.min(limit.toNanos() - (now - seen), longest.toNanos() - (now - begun));
-      return Duration.ofNanos(Math.max(0, left));
+      long remaining =
+          Math.min(limit.toNanos() - (now - lastAliveNanos), longest.toNanos() - (now - begun));
+      return Duration.ofNanos(Math.max(0, remaining));
     }
 
     /** Restarts the unreachability timeout if the peer is alive. */
-    void look() {
-      if (isThere.getAsBoolean()) {
+    void checkAlive() {
+      if (isAlive.getAsBoolean()) {
         answered();
       }
     }
 
     /** Records that the peer has just replied. */
     public void answered() {
-      seen = timer.awakeNanos();
+      lastAliveNanos = timer.awakeNanos();
     }
 
     /**
@@ -83,28 +84,28 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
      *
      * @return false if the deadline has passed
      */
-    boolean againUntilTheEnd(Runnable action) {
-      look();
-      Duration left = left();
-      if (left.isZero()) {
+    boolean retryUntilDeadline(Runnable action) {
+      checkAlive();
+      Duration remaining = remaining();
+      if (remaining.isZero()) {
         return false;
       }
-      later(next.compareTo(left) < 0 ? next : left, action);
+      schedule(next.compareTo(remaining) < 0 ? next : remaining, action);
       return true;
     }
 
     /** Schedules a retry; returns false instead if it would come after the deadline. */
     public boolean again(Runnable action) {
-      look();
-      if (next.compareTo(left()) > 0) {
+      checkAlive();
+      if (next.compareTo(remaining()) > 0) {
         return false;
       }
-      later(next, action);
+      schedule(next, action);
       return true;
     }
 
-    private void later(Duration delay, Runnable action) {
-      next = next.compareTo(LONGEST.dividedBy(2)) > 0 ? LONGEST : next.multipliedBy(2);
+    private void schedule(Duration delay, Runnable action) {
+      next = next.compareTo(MAX_DELAY.dividedBy(2)) > 0 ? MAX_DELAY : next.multipliedBy(2);
       timer.after(delay, action);
     }
   }
@@ -113,8 +114,8 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
     return begin(() -> false);
   }
 
-  Tries begin(BooleanSupplier isThere) {
-    return new Tries(isThere);
+  Tries begin(BooleanSupplier isAlive) {
+    return new Tries(isAlive);
   }
 
   /**
@@ -122,31 +123,32 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
    * serves) or ETIMEDOUT (no reply). Returns EIO after the timeout, because file system callers do
    * not expect those errors.
    *
-   * @param isThere whether the peer has responded recently
+   * @param isAlive whether the peer has responded recently
    * @param attempt receives the remaining time
    */
-  <T> CompletionStage<Result<T>> whileAwayOrBusy(
-      BooleanSupplier isThere, Function<Duration, CompletionStage<Result<T>>> attempt) {
-    Tries tries = begin(isThere);
+  <T> CompletionStage<Result<T>> whileUnavailable(
+      BooleanSupplier isAlive, Function<Duration, CompletionStage<Result<T>>> attempt) {
+    Tries tries = begin(isAlive);
     CompletableFuture<Result<T>> done = new CompletableFuture<>();
-    attempt(AWAY_OR_BUSY, () -> attempt.apply(tries.left()), tries::againUntilTheEnd, done);
+    attempt(
+        TRANSIENT_ERRORS, () -> attempt.apply(tries.remaining()), tries::retryUntilDeadline, done);
     return done;
   }
 
   /**
-   * Like {@link #whileAwayOrBusy}, for a slow request that may be lost. It is resent at intervals,
+   * Like {@link #whileUnavailable}, for a slow request that may be lost. It is resent at intervals,
    * and the first reply counts. Earlier attempts stay open, because the peer may always need longer
    * than an interval.
    *
    * @param interval maps the time since the first attempt to the delay until the next
-   * @param isThere whether the peer has responded recently
+   * @param isAlive whether the peer has responded recently
    */
   public <T> CompletionStage<Result<T>> untilOneIsAnswered(
       UnaryOperator<Duration> interval,
-      BooleanSupplier isThere,
+      BooleanSupplier isAlive,
       Function<Duration, CompletionStage<Result<T>>> attempt) {
     CompletableFuture<Result<T>> done = new CompletableFuture<>();
-    ask(interval, attempt, begin(isThere), done);
+    ask(interval, attempt, begin(isAlive), done);
     return done;
   }
 
@@ -159,11 +161,15 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
     Runnable next =
         () -> {
           if (!done.isDone() && followed.compareAndSet(false, true)) {
-            tries.look();
+            tries.checkAlive();
             ask(interval, attempt, tries, done);
           }
         };
-    attempt(AWAY_OR_BUSY, () -> attempt.apply(tries.left()), again -> tries.again(next), done);
+    attempt(
+        TRANSIENT_ERRORS,
+        () -> attempt.apply(tries.remaining()),
+        scheduleRetry -> tries.again(next),
+        done);
     timer.after(interval.apply(Duration.ofNanos(timer.awakeNanos() - tries.begun)), next);
   }
 
@@ -176,19 +182,19 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
   /**
    * Retries on EAGAIN, with the longer timeout while the peer waits for live servers.
    *
-   * @param isThere whether the servers for which the peer waits have responded recently
+   * @param isAlive whether the servers for which the peer waits have responded recently
    */
   public <T> CompletionStage<Result<T>> whileUnanswered(
-      BooleanSupplier isThere, Supplier<CompletionStage<Result<T>>> attempt) {
+      BooleanSupplier isAlive, Supplier<CompletionStage<Result<T>>> attempt) {
     CompletableFuture<Result<T>> done = new CompletableFuture<>();
-    attempt(EnumSet.of(Errno.EAGAIN), attempt, begin(isThere)::again, done);
+    attempt(EnumSet.of(Errno.EAGAIN), attempt, begin(isAlive)::again, done);
     return done;
   }
 
   private static <T> void attempt(
-      Set<Errno> failsWith,
+      Set<Errno> retryable,
       Supplier<CompletionStage<Result<T>>> attempt,
-      Predicate<Runnable> again,
+      Predicate<Runnable> scheduleRetry,
       CompletableFuture<Result<T>> done) {
     CompletionStage<Result<T>> answer;
     try {
@@ -203,17 +209,18 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
           if (failure != null) {
             done.completeExceptionally(failure);
           } else if (!(result instanceof Result.Failed<T>(Errno errno, String detail))
-              || !failsWith.contains(errno)) {
+              || !retryable.contains(errno)) {
             done.complete(result);
           } else {
-            boolean goesOn;
+            boolean isScheduled;
             try {
-              goesOn = again.test(() -> attempt(failsWith, attempt, again, done));
+              isScheduled =
+                  scheduleRetry.test(() -> attempt(retryable, attempt, scheduleRetry, done));
             } catch (RuntimeException e) {
               // There is no timer any more: the client was closed meanwhile.
-              goesOn = false;
+              isScheduled = false;
             }
-            if (!goesOn) {
+            if (!isScheduled) {
               done.complete(Result.failed(Errno.EIO, detail));
             }
           }

@@ -8,7 +8,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectPosition;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.stream.TransferResult;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,31 +22,31 @@ import java.util.function.UnaryOperator;
 
 /** Reads and writes ranges of files, on the OSDs that hold them. Thread-safe. */
 public final class StripedIo {
-  private final BoundedIo objects;
+  private final ThrottledObjectIo objects;
 
-  public StripedIo(BoundedIo objects) {
+  public StripedIo(ThrottledObjectIo objects) {
     this.objects = objects;
   }
 
   /** Returns a new instance in which each attempt of a request passes through a filter. */
-  public StripedIo through(UnaryOperator<ObjectIo> filter) {
-    return new StripedIo(objects.through(filter));
+  public StripedIo withFilter(UnaryOperator<ObjectIo> filter) {
+    return new StripedIo(objects.withFilter(filter));
   }
 
-  /** See {@link ObjectIo#isThere}. */
-  public boolean isThere(OsdId osd) {
-    return objects.isThere(osd);
+  /** See {@link ObjectIo#isAlive}. */
+  public boolean isAlive(OsdId osd) {
+    return objects.isAlive(osd);
   }
 
   /** Observes the object requests of a transfer before the whole transfer completes. */
-  public interface Parts {
+  public interface PartObserver {
     /**
      * Called just after a request is sent.
      *
      * @param memory the request's data, valid for the duration of this call
      * @return a callback for the reply
      */
-    Consumer<Result<Transfer>> sent(OsdId osd, ObjectRequest request, MemorySegment memory);
+    Consumer<Result<TransferResult>> onSent(OsdId osd, ObjectRequest request, MemorySegment memory);
   }
 
   /** Transfers the whole segment; the first failure in the order of the range is the outcome. */
@@ -57,18 +57,20 @@ public final class StripedIo {
       int truncateEpoch,
       long offset,
       MemorySegment memory,
-      Parts told) {
+      PartObserver observer) {
     int length = (int) memory.byteSize();
     ReplicaLocation replica = xlocs.first();
     List<ObjectRange> ranges = ObjectRange.of(replica.striping(), offset, length);
     if (ranges.size() == 1) {
-      return one(kind, file, xlocs, truncateEpoch, replica, ranges.getFirst(), memory, told);
+      return transferPart(
+          kind, file, xlocs, truncateEpoch, replica, ranges.getFirst(), memory, observer);
     }
     List<CompletableFuture<Result<Integer>>> parts = new ArrayList<>(ranges.size());
     for (ObjectRange r : ranges) {
       MemorySegment part = memory.asSlice(r.offsetInRange(), r.length());
       parts.add(
-          one(kind, file, xlocs, truncateEpoch, replica, r, part, told).toCompletableFuture());
+          transferPart(kind, file, xlocs, truncateEpoch, replica, r, part, observer)
+              .toCompletableFuture());
     }
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
         .thenApply(
@@ -97,7 +99,7 @@ public final class StripedIo {
       MemorySegment memory,
       long writer,
       int number,
-      Parts told) {
+      PartObserver observer) {
     StripingPolicy striping = xlocs.first().striping();
     int length = (int) memory.byteSize();
     List<ObjectRange> ranges = ObjectRange.of(striping, offset, length);
@@ -122,21 +124,21 @@ public final class StripedIo {
                 xlocs.first().osdOf(r.object()),
                 memory.asSlice(r.offsetInRange(), r.length()),
                 striping.objectSizeBytes(),
-                told);
+                observer);
     CompletionStage<Result<Long>> first = append.apply(ranges.getFirst());
     return ranges.size() == 1
         ? first
         : first.thenCompose(
             begun ->
-                begun instanceof Result.Ok<Long>(Long place) && place == offset
-                    ? rest(offset, ranges, append)
+                begun instanceof Result.Ok<Long>(Long position) && position == offset
+                    ? appendRemaining(offset, ranges, append)
                     : CompletableFuture.completedFuture(begun));
   }
 
   /**
    * Sends the remaining parts. Returns the first failure, or the first reply with another offset.
    */
-  private static CompletionStage<Result<Long>> rest(
+  private static CompletionStage<Result<Long>> appendRemaining(
       long offset,
       List<ObjectRange> ranges,
       Function<ObjectRange, CompletionStage<Result<Long>>> append) {
@@ -155,8 +157,12 @@ public final class StripedIo {
   }
 
   private CompletionStage<Result<Long>> append(
-      ObjectRequest request, OsdId osd, MemorySegment memory, int objectSizeBytes, Parts told) {
-    return send(osd, request, memory, told)
+      ObjectRequest request,
+      OsdId osd,
+      MemorySegment memory,
+      int objectSizeBytes,
+      PartObserver observer) {
+    return send(osd, request, memory, observer)
         .thenApply(result -> result.map(t -> ObjectPosition.offset(t.end(), objectSizeBytes)));
   }
 
@@ -164,10 +170,10 @@ public final class StripedIo {
    * Calls the observer after sending, so that it adds no latency. It sees the reply before the
    * caller.
    */
-  private CompletionStage<Result<Transfer>> send(
-      OsdId osd, ObjectRequest request, MemorySegment memory, Parts told) {
-    CompletionStage<Result<Transfer>> answer = objects.transfer(osd, request, memory);
-    Consumer<Result<Transfer>> then = told.sent(osd, request, memory);
+  private CompletionStage<Result<TransferResult>> send(
+      OsdId osd, ObjectRequest request, MemorySegment memory, PartObserver observer) {
+    CompletionStage<Result<TransferResult>> answer = objects.transfer(osd, request, memory);
+    Consumer<Result<TransferResult>> then = observer.onSent(osd, request, memory);
     return answer.thenApply(
         result -> {
           then.accept(result);
@@ -175,19 +181,19 @@ public final class StripedIo {
         });
   }
 
-  /** See {@link BoundedIo#once}. */
-  public CompletionStage<Result<Transfer>> once(
-      OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
-    return objects.once(osd, request, memory, patience);
+  /** See {@link ThrottledObjectIo#transferOnce}. */
+  public CompletionStage<Result<TransferResult>> transferOnce(
+      OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
+    return objects.transferOnce(osd, request, memory, timeout);
   }
 
   /** Sends a part of a write to an OSD that may have lost it. */
-  public CompletionStage<Result<Transfer>> again(
+  public CompletionStage<Result<TransferResult>> replay(
       OsdId osd, ObjectRequest rewrite, MemorySegment memory) {
     return objects.transfer(osd, rewrite, memory);
   }
 
-  private CompletionStage<Result<Integer>> one(
+  private CompletionStage<Result<Integer>> transferPart(
       ObjectRequest.Kind kind,
       FileId file,
       XLocSet xlocs,
@@ -195,7 +201,7 @@ public final class StripedIo {
       ReplicaLocation replica,
       ObjectRange range,
       MemorySegment memory,
-      Parts told) {
+      PartObserver observer) {
     OsdId osd = replica.osdOf(range.object());
     ObjectRequest request =
         new ObjectRequest(
@@ -206,6 +212,7 @@ public final class StripedIo {
             range.length(),
             truncateEpoch,
             xlocs.version());
-    return send(osd, request, memory, told).thenApply(result -> result.map(Transfer::bytes));
+    return send(osd, request, memory, observer)
+        .thenApply(result -> result.map(TransferResult::bytes));
   }
 }

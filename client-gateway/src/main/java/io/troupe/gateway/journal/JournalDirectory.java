@@ -31,7 +31,7 @@ public record JournalDirectory(Path directory, VolumeId volume, long reservedByt
   private static final Logger LOG = LoggerFactory.getLogger(JournalDirectory.class);
 
   /** Marks this process's files: closing any descriptor of a file releases its POSIX locks. */
-  private static final String PROCESS =
+  private static final String PROCESS_TAG =
       "-%d-%d-"
           .formatted(
               ProcessHandle.current().pid(),
@@ -51,7 +51,7 @@ public record JournalDirectory(Path directory, VolumeId volume, long reservedByt
 
   @Override
   public Optional<JournalFile> create(long holder) {
-    Path path = directory.resolve(PREFIX + volume + PROCESS + Long.toHexString(holder));
+    Path path = directory.resolve(PREFIX + volume + PROCESS_TAG + Long.toHexString(holder));
     try {
       Files.createDirectories(directory);
       Files.createFile(
@@ -102,8 +102,8 @@ public record JournalDirectory(Path directory, VolumeId volume, long reservedByt
         deadHolder.isPresent() && name.endsWith("-" + Long.toHexString(deadHolder.getAsLong()));
     try {
       // The owner of a shorter file may be about to lock it.
-      if (name.contains(PROCESS)
-          || !isOfThisUser(path)
+      if (name.contains(PROCESS_TAG)
+          || !isOwnedByCurrentUser(path)
           || Files.size(path) < MappedJournalFile.HEADER_BYTES) {
         return Optional.empty();
       }
@@ -127,7 +127,7 @@ public record JournalDirectory(Path directory, VolumeId volume, long reservedByt
     }
   }
 
-  private static boolean isOfThisUser(Path path) throws IOException {
+  private static boolean isOwnedByCurrentUser(Path path) throws IOException {
     return Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
         && Files.getAttribute(path, "unix:uid", LinkOption.NOFOLLOW_LINKS)
             .equals((int) new UnixSystem().getUid());

@@ -51,7 +51,7 @@ public final class JournalEntry {
   private static final long INCARNATION = 88;
   private static final long RANK = 96;
   private static final long FIRST_RANK = 104;
-  private static final long TERM = 112;
+  private static final long LEASE = 112;
   private static final long HOLDER = 120;
 
   /** The entry stands for zeros and has no data. */
@@ -246,8 +246,8 @@ public final class JournalEntry {
    *
    * @param number 0 for none
    */
-  public void setTerm(long number) {
-    LONG.setRelease(record, TERM, number);
+  public void setLeaseNumber(long number) {
+    LONG.setRelease(record, LEASE, number);
   }
 
   /** Records the mount that holds the lease. */
@@ -259,8 +259,8 @@ public final class JournalEntry {
     return record.get(JAVA_LONG, HOLDER);
   }
 
-  public long term() {
-    return record.get(JAVA_LONG, TERM);
+  public long leaseNumber() {
+    return record.get(JAVA_LONG, LEASE);
   }
 
   /** Records the size and modification time of the file after its latest write. */

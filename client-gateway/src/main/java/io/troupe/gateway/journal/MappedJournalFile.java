@@ -1,6 +1,6 @@
 package io.troupe.gateway.journal;
 
-import io.troupe.actors.id.Boot;
+import io.troupe.actors.id.BootId;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.foreign.Arena;
@@ -61,7 +61,7 @@ final class MappedJournalFile implements JournalFile {
     MappedJournalFile created = new MappedJournalFile(path, file, 0, MAX_SLABS, reservedBytes);
     file.setLength(HEADER_BYTES); // mapping has extended the file with a hole
     file.writeLong(FORMAT);
-    file.writeLong(Boot.ID);
+    file.writeLong(BootId.ID);
     return created;
   }
 
@@ -77,7 +77,7 @@ final class MappedJournalFile implements JournalFile {
     int slabs = (int) ((file.length() - HEADER_BYTES) / WriteJournal.SLAB_BYTES);
     if (format != FORMAT) {
       slabs = 0; // the process died before it wrote the header
-    } else if (file.readLong() != Boot.ID && slabs > 0) {
+    } else if (file.readLong() != BootId.ID && slabs > 0) {
       LOG.warn(
           "file={} event=journal-dropped effect=\"unsynced writes from before the reboot may be lost\"",
           path);

@@ -26,11 +26,12 @@ import java.util.stream.Stream;
 
 /**
  * Manages the file locks of one client's programs. The client grants a file's locks locally while
- * no other client locks that file; otherwise the MRC grants them ({@link SharedFile}). Thread-safe.
+ * no other client locks that file; otherwise the MRC grants them ({@link SharedFileLockState}).
+ * Thread-safe.
  */
 public final class ClientLocks {
   /** A program that has just closed a locked file may still be releasing its lock. */
-  private static final Duration SHORTLY = Duration.ofMillis(5);
+  private static final Duration CONFLICT_GRACE = Duration.ofMillis(5);
 
   /**
    * The initial backoff if the MRC does not reply, or does not know all clients' locks yet. It
@@ -38,37 +39,37 @@ public final class ClientLocks {
    */
   private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
 
-  private static final int LONGEST_PAUSE = 5;
+  private static final int MAX_BACKOFF_SHIFT = 5;
 
   /** Allows for the eviction of a dead client, and for the grace period of a restarted MRC. */
-  private static final long PATIENCE_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
 
   /**
    * The interval in ticks between reports of held locks, so that a restarted MRC learns of them in
    * time.
    */
-  private static final int TOLD_EACH = 4;
+  private static final int TICKS_PER_REPORT = 4;
 
-  private final LockPort port;
+  private final FileLockBackend port;
   private final Timer timer;
 
   /** Each new MRC has its own grace period for lock reports, so the timeout restarts with it. */
-  private long begunAnewNanos;
+  private long mrcRestartNanos;
 
   private final AtomicLong numbers = new AtomicLong();
 
   // Guarded by this.
-  private final LockTable<Waiter> alone = new LockTable<>(this::granted);
-  private final Map<Long, SharedFile<Waiter>> shared = new HashMap<>();
+  private final LockTable<PendingLockRequest> localLocks = new LockTable<>(this::granted);
+  private final Map<Long, SharedFileLockState<PendingLockRequest>> shared = new HashMap<>();
 
   /**
    * By request id, the requests that wait for something other than a lock, such as the reply to a
    * claim.
    */
-  private final Map<Long, Waiter> claiming = new HashMap<>();
+  private final Map<Long, PendingLockRequest> claiming = new HashMap<>();
 
   /** Callbacks to run after the monitor is released. */
-  private List<Runnable> due = new ArrayList<>();
+  private List<Runnable> callbacks = new ArrayList<>();
 
   private int ticks;
 
@@ -80,23 +81,23 @@ public final class ClientLocks {
   /** Lets closes skip the monitor until the first lock is requested. */
   private volatile boolean used;
 
-  public ClientLocks(LockPort port, Timer timer) {
+  public ClientLocks(FileLockBackend port, Timer timer) {
     this.port = port;
     this.timer = timer;
-    this.begunAnewNanos = timer.awakeNanos();
+    this.mrcRestartNanos = timer.awakeNanos();
   }
 
-  private void granted(Waiter w) {
-    due.add(() -> w.answer().complete(Result.ok(w.mayHaveChanged())));
+  private void granted(PendingLockRequest w) {
+    callbacks.add(() -> w.result().complete(Result.ok(w.mayHaveChanged())));
   }
 
   /** Runs an action under the monitor, and the resulting callbacks outside it. */
-  private void with(Runnable action) {
+  private void underMonitor(Runnable action) {
     List<Runnable> now;
     synchronized (this) {
       action.run();
-      now = due;
-      due = new ArrayList<>();
+      now = callbacks;
+      callbacks = new ArrayList<>();
     }
     now.forEach(Runnable::run);
   }
@@ -110,8 +111,8 @@ public final class ClientLocks {
    */
   public CompletionStage<Result<Boolean>> lock(long inode, Lock lock, boolean waits, long request) {
     used = true;
-    Waiter w =
-        new Waiter(
+    PendingLockRequest w =
+        new PendingLockRequest(
             inode, lock, waits, request, false, timer.awakeNanos(), new CompletableFuture<>());
     boolean isShared;
     synchronized (this) {
@@ -121,11 +122,11 @@ public final class ClientLocks {
       }
     }
     if (isShared) {
-      want(w);
+      requestShared(w);
     } else {
       claim(w);
     }
-    return w.answer();
+    return w.result();
   }
 
   /** Whether others lock the file, too. */
@@ -138,18 +139,19 @@ public final class ClientLocks {
     }
   }
 
-  private void claim(Waiter w) {
+  private void claim(PendingLockRequest w) {
     long number = numbers.incrementAndGet();
-    var unused = port.claim(w.inode(), number).thenAccept(claimed -> claimed(w, number, claimed));
+    var unused =
+        port.claim(w.inode(), number).thenAccept(claimed -> onClaimReply(w, number, claimed));
   }
 
-  private void claimed(Waiter w, long number, Result<Boolean> claimed) {
-    with(
+  private void onClaimReply(PendingLockRequest w, long number, Result<Boolean> claimed) {
+    underMonitor(
         () -> {
           if (number <= revokedUpTo && claimed instanceof Result.Ok<Boolean>) {
-            Waiter again = w.afterClaim(true);
+            PendingLockRequest again = w.afterClaim(true);
             if (claiming.replace(w.request(), w, again)) {
-              due.add(() -> claim(again));
+              callbacks.add(() -> claim(again));
             }
             return;
           }
@@ -162,9 +164,9 @@ public final class ClientLocks {
             case Result.Failed<Boolean> f
                 when f.errno() == Errno.ENOLCK && port.mayShare(w.inode()) -> {
               shareIfOpen(w.inode());
-              place(w);
+              enqueueShared(w);
             }
-            case Result.Failed<Boolean> f -> due.add(() -> w.answer().complete(f));
+            case Result.Failed<Boolean> f -> callbacks.add(() -> w.result().complete(f));
           }
         });
     pump(w.inode());
@@ -172,34 +174,34 @@ public final class ClientLocks {
 
   // ---- files that no other client locks
 
-  private void set(Waiter w) {
-    SharedFile<Waiter> file = shared.get(w.inode());
+  private void set(PendingLockRequest w) {
+    SharedFileLockState<PendingLockRequest> file = shared.get(w.inode());
     if (file == null) {
-      setAlone(w);
+      setLocal(w);
       return;
     }
     if (!file.isNew()) {
       port.share(w.inode()); // the claim may have been granted after the file became shared
     }
-    place(w);
+    enqueueShared(w);
   }
 
-  private void setAlone(Waiter w) {
+  private void setLocal(PendingLockRequest w) {
     Lock lock = w.lock();
     boolean flock = lock.owner().flock();
-    if (flock && !alone.has(w.inode(), lock)) {
+    if (flock && !localLocks.has(w.inode(), lock)) {
       // As in flock(2), converting a lock releases it first.
-      alone.unlock(w.inode(), lock.owner(), 0, Long.MAX_VALUE);
+      localLocks.unlock(w.inode(), lock.owner(), 0, Long.MAX_VALUE);
     }
-    LockTable.Answer answer =
-        w.waits() ? alone.await(w.inode(), lock, w) : alone.set(w.inode(), lock);
+    LockTable.LockResult lockResult =
+        w.waits() ? localLocks.await(w.inode(), lock, w) : localLocks.set(w.inode(), lock);
     if (flock
-        && answer == LockTable.Answer.HELD
-        && alone.await(w.inode(), lock, w) == LockTable.Answer.WAITS) {
-      answer = LockTable.Answer.WAITS;
-      timer.after(SHORTLY, () -> refuse(w));
+        && lockResult == LockTable.LockResult.HELD
+        && localLocks.await(w.inode(), lock, w) == LockTable.LockResult.WAITS) {
+      lockResult = LockTable.LockResult.WAITS;
+      timer.after(CONFLICT_GRACE, () -> expireNonBlocking(w));
     }
-    switch (answer) {
+    switch (lockResult) {
       case GRANTED -> granted(w);
       case WAITS -> {}
       case HELD -> refused(w, Errno.EAGAIN);
@@ -208,16 +210,18 @@ public final class ClientLocks {
     }
   }
 
-  private void refused(Waiter w, Errno why) {
-    due.add(() -> w.answer().complete(Result.failed(why)));
+  private void refused(PendingLockRequest w, Errno why) {
+    callbacks.add(() -> w.result().complete(Result.failed(why)));
   }
 
   /** Fails a non-blocking request whose short grace period has ended. */
-  private void refuse(Waiter w) {
-    with(
+  private void expireNonBlocking(PendingLockRequest w) {
+    underMonitor(
         () -> {
-          SharedFile<Waiter> file = shared.get(w.inode()); // the file may have become shared
-          List<Waiter> gone = file == null ? alone.giveUp(w::equals) : file.giveUp(w::equals);
+          SharedFileLockState<PendingLockRequest> file =
+              shared.get(w.inode()); // the file may have become shared
+          List<PendingLockRequest> gone =
+              file == null ? localLocks.removeWaiters(w::equals) : file.cancel(w::equals);
           gone.forEach(g -> refused(g, Errno.EAGAIN));
         });
     pump(w.inode());
@@ -228,7 +232,7 @@ public final class ClientLocks {
   /** Restores the locks of the previous process; the caller reports the claim. */
   public synchronized void inherit(long inode, List<Lock> locks) {
     used = true;
-    alone.replace(inode, 0, locks);
+    localLocks.replace(inode, 0, locks);
   }
 
   /** Whether a program has a lock on the file. */
@@ -237,14 +241,14 @@ public final class ClientLocks {
       return false;
     }
     synchronized (this) {
-      SharedFile<Waiter> file = shared.get(inode);
-      return file == null ? alone.inodes().contains(inode) : file.holdsAny();
+      SharedFileLockState<PendingLockRequest> file = shared.get(inode);
+      return file == null ? localLocks.inodes().contains(inode) : file.holdsAny();
     }
   }
 
   /** Returns the files that have local locks, or whose locks the MRC grants. */
   public synchronized List<Long> files(LongPredicate which) {
-    return Stream.concat(alone.inodes().stream(), shared.keySet().stream())
+    return Stream.concat(localLocks.inodes().stream(), shared.keySet().stream())
         .filter(which::test)
         .toList();
   }
@@ -256,17 +260,18 @@ public final class ClientLocks {
 
   /** Handles the MRC's revocation of all of this client's locks on the file. */
   public void revoked(long inode) {
-    with(
+    underMonitor(
         () -> {
           revokedUpTo = numbers.get();
-          SharedFile<Waiter> file = shared.getOrDefault(inode, new SharedFile<>(alone.take(inode)));
+          SharedFileLockState<PendingLockRequest> file =
+              shared.getOrDefault(inode, new SharedFileLockState<>(localLocks.removeFile(inode)));
           List<Lock> held = file.revoke();
           if (!held.isEmpty()) {
             shared.remove(inode);
-            port.lost(inode, held);
-            file.end().forEach(this::granted);
-            file.giveUp(w -> true).forEach(w -> refused(w, Errno.EIO));
-            due.add(() -> onLost.accept(inode));
+            port.onLocksLost(inode, held);
+            file.close().forEach(this::granted);
+            file.cancel(w -> true).forEach(w -> refused(w, Errno.EIO));
+            callbacks.add(() -> onLost.accept(inode));
           }
         });
   }
@@ -274,9 +279,10 @@ public final class ClientLocks {
   // ---- files that others lock, too
 
   /** Transfers the granting of the file's locks to the MRC. */
-  private SharedFile<Waiter> share(long inode) {
+  private SharedFileLockState<PendingLockRequest> share(long inode) {
     used = true;
-    return shared.computeIfAbsent(inode, i -> new SharedFile<>(alone.take(inode)));
+    return shared.computeIfAbsent(
+        inode, i -> new SharedFileLockState<>(localLocks.removeFile(inode)));
   }
 
   /**
@@ -284,41 +290,41 @@ public final class ClientLocks {
    * proceed.
    */
   public void heard(long inode) {
-    with(() -> shareIfOpen(inode));
+    underMonitor(() -> shareIfOpen(inode));
     pump(inode);
   }
 
   private void shareIfOpen(long inode) {
     if (port.isOpen(inode)
         && !port.isLost(inode)
-        && alone.count(inode) <= VolumeCommand.MAX_LOCKS) {
-      share(inode).heard();
+        && localLocks.count(inode) <= VolumeCommand.MAX_LOCKS) {
+      share(inode).onNotification();
     }
   }
 
-  private void want(Waiter w) {
-    with(() -> place(w));
+  private void requestShared(PendingLockRequest w) {
+    underMonitor(() -> enqueueShared(w));
     pump(w.inode());
   }
 
-  private void wantAgain(Waiter w) {
-    with(
+  private void retryShared(PendingLockRequest w) {
+    underMonitor(
         () -> {
           if (claiming.remove(w.request(), w)) {
-            place(w);
+            enqueueShared(w);
           }
         });
     pump(w.inode());
   }
 
-  private void place(Waiter w) {
-    SharedFile<Waiter> file = shared.get(w.inode());
+  private void enqueueShared(PendingLockRequest w) {
+    SharedFileLockState<PendingLockRequest> file = shared.get(w.inode());
     if (file == null) {
       refused(w, port.isLost(w.inode()) ? Errno.EIO : Errno.EBADF); // or closed meanwhile
     } else if (file.count() >= VolumeCommand.MAX_LOCKS) {
       refused(w, Errno.ENOLCK);
     } else {
-      file.want(w, w.lock(), w.waits());
+      file.addRequest(w, w.lock(), w.waits());
     }
   }
 
@@ -327,18 +333,18 @@ public final class ClientLocks {
    * writes first if the update may let other clients acquire a released or downgraded lock.
    */
   private void pump(long inode) {
-    Optional<SharedFile.Telling> next;
-    SharedFile<Waiter> file;
+    Optional<SharedFileLockState.Update> next;
+    SharedFileLockState<PendingLockRequest> file;
     synchronized (this) {
       file = shared.get(inode);
-      next = file == null ? Optional.empty() : file.next();
+      next = file == null ? Optional.empty() : file.nextUpdate();
     }
     if (file == null || next.isEmpty()) {
       return;
     }
-    SharedFile.Telling telling = next.get();
+    SharedFileLockState.Update update = next.get();
     CompletionStage<Result<Done>> seen =
-        telling.frees()
+        update.frees()
             ? port.publish(inode)
             : CompletableFuture.completedFuture(Result.ok(Done.DONE));
     var unused =
@@ -346,85 +352,88 @@ public final class ClientLocks {
                 published ->
                     published instanceof Result.Failed<Done>
                         ? CompletableFuture.completedFuture(Result.<LocksTold>failed(Errno.EAGAIN))
-                        : tell(inode, file, telling))
+                        : sendUpdate(inode, file, update))
             .handle(
                 (answer, failure) ->
                     failure == null ? answer : Result.<LocksTold>failed(Errno.EAGAIN))
-            .thenAccept(answer -> told(inode, file, telling, answer));
+            .thenAccept(answer -> onUpdateReply(inode, file, update, answer));
   }
 
-  private CompletionStage<Result<LocksTold>> tell(
-      long inode, SharedFile<Waiter> file, SharedFile.Telling telling) {
+  private CompletionStage<Result<LocksTold>> sendUpdate(
+      long inode, SharedFileLockState<PendingLockRequest> file, SharedFileLockState.Update update) {
     long number;
     synchronized (this) {
-      if (shared.get(inode) != file || !file.isTelling(telling)) {
+      if (shared.get(inode) != file || !file.isCurrent(update)) {
         return CompletableFuture.completedFuture(
             Result.failed(
                 Errno.EBADF, "inode " + inode + " was closed, or its lock update was superseded"));
       }
       // Keep the claim until now, so that a restarted MRC reserves the file until the first update.
       port.share(inode);
-      file.sends(telling);
+      file.markSent(update);
       number = numbers.incrementAndGet();
     }
-    return port.tell(inode, number, telling.held(), telling.wishes());
+    return port.update(inode, number, update.held(), update.requests());
   }
 
-  private void told(
-      long inode, SharedFile<Waiter> file, SharedFile.Telling telling, Result<LocksTold> answer) {
+  private void onUpdateReply(
+      long inode,
+      SharedFileLockState<PendingLockRequest> file,
+      SharedFileLockState.Update update,
+      Result<LocksTold> answer) {
     boolean isSettled = answer instanceof Result.Ok<LocksTold>(LocksTold t) && t.isSettled();
-    boolean[] goesOn = {true};
+    boolean[] continues = {true};
     int[] pause = {0, 0};
-    with(
+    underMonitor(
         () -> {
-          if (!file.isTelling(telling)) {
+          if (!file.isCurrent(update)) {
             return;
           }
-          file.told(telling, answer).forEach(this::settled);
+          file.onReply(update, answer).forEach(this::onOutcome);
           if (!isSettled) {
-            goesOn[0] = false;
+            continues[0] = false;
             long now = timer.awakeNanos();
-            file.giveUp(
+            file.cancel(
                     w ->
                         !w.waits()
-                            && now - w.since() > PATIENCE_NANOS
-                            && now - begunAnewNanos > PATIENCE_NANOS)
+                            && now - w.since() > TIMEOUT_NANOS
+                            && now - mrcRestartNanos > TIMEOUT_NANOS)
                 .forEach(w -> refused(w, Errno.ENOLCK));
-            file.leave(w -> now - w.since() > PATIENCE_NANOS).forEach(this::granted);
+            file.removeUnlockWaiters(w -> now - w.since() > TIMEOUT_NANOS).forEach(this::granted);
             pause[0] = file.pause();
-            pause[1] = Math.min(file.vain(), LONGEST_PAUSE);
+            pause[1] = Math.min(file.failedAttempts(), MAX_BACKOFF_SHIFT);
           }
         });
-    if (goesOn[0]) {
+    if (continues[0]) {
       pump(inode);
     } else {
       timer.after(
           FIRST_PAUSE.multipliedBy(1L << pause[1]),
           () -> {
             synchronized (this) {
-              file.goOn(pause[0]);
+              file.resume(pause[0]);
             }
             pump(inode);
           });
     }
   }
 
-  private void settled(SharedFile.Outcome<Waiter> outcome) {
-    Waiter w = outcome.who();
+  private void onOutcome(SharedFileLockState.Outcome<PendingLockRequest> outcome) {
+    PendingLockRequest w = outcome.waiter();
     boolean isHeld =
         outcome.failure().equals(Optional.of(Errno.EAGAIN)) && w.lock().owner().flock();
     boolean isDeadlock = outcome.failure().equals(Optional.of(Errno.EDEADLK));
     if ((isHeld || isDeadlock) && !w.mayHaveChanged()) {
       // Retry once: the conflicting owner may just have closed the file or been interrupted, and
       // not have reported that yet.
-      Waiter again = w.afterClaim(true);
+      PendingLockRequest again = w.afterClaim(true);
       claiming.put(w.request(), again); // so that a signal can cancel it meanwhile
-      timer.after(SHORTLY, () -> wantAgain(again));
+      timer.after(CONFLICT_GRACE, () -> retryShared(again));
       return;
     }
-    due.add(
+    callbacks.add(
         () ->
-            w.answer()
+            w.result()
                 .complete(
                     outcome
                         .failure()
@@ -436,8 +445,8 @@ public final class ClientLocks {
   public void tellAll() {
     List<Long> all;
     synchronized (this) {
-      begunAnewNanos = timer.awakeNanos();
-      shared.values().forEach(SharedFile::tellAnew);
+      mrcRestartNanos = timer.awakeNanos();
+      shared.values().forEach(SharedFileLockState::markUnreported);
       all = List.copyOf(shared.keySet());
     }
     all.forEach(this::pump);
@@ -450,21 +459,21 @@ public final class ClientLocks {
 
   public synchronized boolean hasTold(LongPredicate which) {
     return shared.entrySet().stream()
-        .noneMatch(e -> which.test(e.getKey()) && e.getValue().isUntold());
+        .noneMatch(e -> which.test(e.getKey()) && e.getValue().isUnreported());
   }
 
   /** Repeats the lock reports in case a message was lost. To be called about once a second. */
   public void tick() {
     List<Long> all = new ArrayList<>();
-    with(
+    underMonitor(
         () -> {
-          boolean tellsAll = ++ticks % TOLD_EACH == 0;
-          shared.entrySet().removeIf(e -> !port.isOpen(e.getKey()) && ends(e.getValue()));
+          boolean reportsAll = ++ticks % TICKS_PER_REPORT == 0;
+          shared.entrySet().removeIf(e -> !port.isOpen(e.getKey()) && closeShared(e.getValue()));
           shareAwaited();
           shared.forEach(
               (inode, file) -> {
-                if (file.hasWishes() || (tellsAll && file.count() > 0)) {
-                  file.askAgain();
+                if (file.hasRequests() || (reportsAll && file.count() > 0)) {
+                  file.scheduleUpdate();
                   all.add(inode);
                 }
               });
@@ -480,14 +489,16 @@ public final class ClientLocks {
     Set<LockOwner> waiting = new HashSet<>();
     shared.values().forEach(file -> file.addWaiting(waiting));
     if (!waiting.isEmpty()) {
-      alone.awaited(waiting::contains).stream().filter(port::mayShare).forEach(this::shareIfOpen);
+      localLocks.contended(waiting::contains).stream()
+          .filter(port::mayShare)
+          .forEach(this::shareIfOpen);
     }
   }
 
   /** Drops a file's locks and requests after its last close. */
-  private boolean ends(SharedFile<Waiter> file) {
-    file.end().forEach(this::granted);
-    file.giveUp(w -> true).forEach(w -> refused(w, Errno.EBADF));
+  private boolean closeShared(SharedFileLockState<PendingLockRequest> file) {
+    file.close().forEach(this::granted);
+    file.cancel(w -> true).forEach(w -> refused(w, Errno.EBADF));
     return true;
   }
 
@@ -495,42 +506,46 @@ public final class ClientLocks {
 
   /** Unlocks a range. Completes when other owners can acquire it. */
   public CompletionStage<Result<Done>> unlock(long inode, LockOwner owner, long start, long end) {
-    return givesBack(
+    return release(
         inode,
-        () -> alone.unlock(inode, owner, start, end),
-        (file, who) -> {
+        () -> localLocks.unlock(inode, owner, start, end),
+        (file, waiter) -> {
           if (file.count() >= VolumeCommand.MAX_LOCKS && file.splits(owner, start, end)) {
-            refused(who, Errno.ENOLCK);
+            refused(waiter, Errno.ENOLCK);
             return true;
           }
-          return file.giveBack(owner, start, end, who);
+          return file.unlock(owner, start, end, waiter);
         });
   }
 
   /** Releases the locks that were set through a closed handle. */
   public CompletionStage<Result<Done>> closed(long inode, long handle) {
-    return givesBack(
-        inode, () -> alone.closed(inode, handle), (file, who) -> file.giveBackOf(handle, who));
+    return release(
+        inode,
+        () -> localLocks.releaseHandle(inode, handle),
+        (file, waiter) -> file.unlockHandle(handle, waiter));
   }
 
-  private interface Giving {
-    boolean giveBack(SharedFile<Waiter> file, Waiter who);
+  private interface SharedUnlock {
+    boolean unlock(SharedFileLockState<PendingLockRequest> file, PendingLockRequest waiter);
   }
 
-  private CompletionStage<Result<Done>> givesBack(long inode, Runnable here, Giving there) {
+  private CompletionStage<Result<Done>> release(
+      long inode, Runnable unlockLocal, SharedUnlock unlockShared) {
     if (!used) {
       return CompletableFuture.completedFuture(Result.ok(Done.DONE));
     }
     CompletableFuture<Result<Boolean>> done = new CompletableFuture<>();
-    with(
+    underMonitor(
         () -> {
-          SharedFile<Waiter> file = shared.get(inode);
-          Waiter who = new Waiter(inode, NO_LOCK, true, 0, false, timer.awakeNanos(), done);
+          SharedFileLockState<PendingLockRequest> file = shared.get(inode);
+          PendingLockRequest waiter =
+              new PendingLockRequest(inode, NO_LOCK, true, 0, false, timer.awakeNanos(), done);
           if (file == null) {
-            here.run();
+            unlockLocal.run();
           }
-          if (file == null || !there.giveBack(file, who)) {
-            granted(who);
+          if (file == null || !unlockShared.unlock(file, waiter)) {
+            granted(waiter);
           }
         });
     pump(inode);
@@ -548,13 +563,14 @@ public final class ClientLocks {
   public boolean giveUp(long request) {
     boolean[] found = {false};
     List<Long> changed = new ArrayList<>();
-    with(
+    underMonitor(
         () -> {
-          List<Waiter> gone = new ArrayList<>(alone.giveUp(w -> w.request() == request));
+          List<PendingLockRequest> gone =
+              new ArrayList<>(localLocks.removeWaiters(w -> w.request() == request));
           Optional.ofNullable(claiming.remove(request)).ifPresent(gone::add);
           shared.forEach(
               (inode, file) -> {
-                if (gone.addAll(file.giveUp(w -> w.request() == request))) {
+                if (gone.addAll(file.cancel(w -> w.request() == request))) {
                   changed.add(inode);
                 }
               });
@@ -584,7 +600,7 @@ public final class ClientLocks {
               synchronized (this) {
                 if (!shared.containsKey(inode)) {
                   return CompletableFuture.completedFuture(
-                      Result.ok(alone.conflict(inode, wanted)));
+                      Result.ok(localLocks.conflict(inode, wanted)));
                 }
               }
               return find(inode, wanted);
@@ -592,18 +608,19 @@ public final class ClientLocks {
   }
 
   private CompletionStage<Result<Optional<Lock>>> find(long inode, Lock wanted) {
-    return port.find(inode, wanted).thenApply(r -> r.map(found -> found.stream().findFirst()));
+    return port.findConflicts(inode, wanted)
+        .thenApply(r -> r.map(found -> found.stream().findFirst()));
   }
 
   /** Drops all locks and fails all waiting requests. */
   public void end() {
-    with(
+    underMonitor(
         () -> {
-          alone.giveUp(w -> true).forEach(w -> refused(w, Errno.EINTR));
-          alone.clear();
+          localLocks.removeWaiters(w -> true).forEach(w -> refused(w, Errno.EINTR));
+          localLocks.clear();
           claiming.values().forEach(w -> refused(w, Errno.EINTR));
           claiming.clear();
-          shared.values().removeIf(this::ends);
+          shared.values().removeIf(this::closeShared);
         });
   }
 }

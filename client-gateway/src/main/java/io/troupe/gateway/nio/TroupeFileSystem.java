@@ -24,29 +24,29 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** A volume as a {@code java.nio.file} file system. */
 final class TroupeFileSystem extends FileSystem {
   private final FileSystemProvider provider;
-  private final Location location;
-  private final Tree tree;
-  private final Locks locks;
+  private final VolumeUri volumeUri;
+  private final NioPathOperations operations;
+  private final NioFileLockTable nioFileLockTable;
 
   /** The resources that this file system owns and closes. */
   private final Closeable resources;
 
   private final AtomicBoolean closed = new AtomicBoolean();
-  private final Set<TroupeChannel> channels = ConcurrentHashMap.newKeySet();
+  private final Set<TroupeFileChannel> channels = ConcurrentHashMap.newKeySet();
 
   /** The streams that may have writes in flight, by inode. */
-  private final Map<Long, Set<ChannelOutput>> outputs = new ConcurrentHashMap<>();
+  private final Map<Long, Set<TroupeOutputStream>> outputs = new ConcurrentHashMap<>();
 
   TroupeFileSystem(
       FileSystemProvider provider,
-      Location location,
+      VolumeUri volumeUri,
       InodeFileSystem fs,
-      Access access,
+      FileCreationDefaults fileCreationDefaults,
       Closeable resources) {
     this.provider = provider;
-    this.location = location;
-    this.tree = new Tree(fs, access, this::settle);
-    this.locks = new Locks(fs);
+    this.volumeUri = volumeUri;
+    this.operations = new NioPathOperations(fs, fileCreationDefaults, this::awaitWrites);
+    this.nioFileLockTable = new NioFileLockTable(fs);
     this.resources = resources;
   }
 
@@ -55,29 +55,30 @@ final class TroupeFileSystem extends FileSystem {
    *
    * @throws ClosedFileSystemException after close
    */
-  Tree tree() {
+  NioPathOperations operations() {
     if (closed.get()) {
       throw new ClosedFileSystemException();
     }
-    return tree;
+    return operations;
   }
 
-  Locks locks() {
-    return locks;
+  NioFileLockTable locks() {
+    return nioFileLockTable;
   }
 
   String volume() {
-    return location.volume();
+    return volumeUri.volume();
   }
 
   URI uri(TroupePath absolute) {
-    return location.uri(absolute.bytes());
+    return volumeUri.uri(absolute.bytes());
   }
 
   // ---- open files
 
-  TroupeChannel open(TroupePath path, OpenMode mode, int permissions) throws IOException {
-    TroupeChannel channel = new TroupeChannel(path, tree().open(path, mode, permissions), mode);
+  TroupeFileChannel open(TroupePath path, NioOpenMode mode, int permissions) throws IOException {
+    TroupeFileChannel channel =
+        new TroupeFileChannel(path, operations().open(path, mode, permissions), mode);
     channels.add(channel);
     if (closed.get()) {
       channel.close(); // the concurrent close may have missed it
@@ -86,22 +87,22 @@ final class TroupeFileSystem extends FileSystem {
     return channel;
   }
 
-  void closed(TroupeChannel channel) {
+  void unregisterChannel(TroupeFileChannel channel) {
     channels.remove(channel);
   }
 
-  ChannelOutput output(TroupeChannel channel, boolean append) throws IOException {
+  TroupeOutputStream output(TroupeFileChannel channel, boolean append) throws IOException {
     return output(
         channel, append ? channel.file().appendingStream() : channel.file().outputStream(0));
   }
 
   /** Registers a stream, so that other users of the file wait for its writes. */
-  ChannelOutput output(TroupeChannel channel, OutputStream out) {
-    ChannelOutput output = new ChannelOutput(channel, out);
+  TroupeOutputStream output(TroupeFileChannel channel, OutputStream out) {
+    TroupeOutputStream output = new TroupeOutputStream(channel, out);
     outputs.compute(
         output.inode(),
         (inode, others) -> {
-          Set<ChannelOutput> all = others == null ? ConcurrentHashMap.newKeySet() : others;
+          Set<TroupeOutputStream> all = others == null ? ConcurrentHashMap.newKeySet() : others;
           all.add(output);
           return all;
         });
@@ -109,7 +110,7 @@ final class TroupeFileSystem extends FileSystem {
   }
 
   /** Forgets a stream that has no more writes in flight. */
-  void written(ChannelOutput output) {
+  void unregisterOutput(TroupeOutputStream output) {
     outputs.computeIfPresent(
         output.inode(),
         (inode, all) -> {
@@ -119,23 +120,23 @@ final class TroupeFileSystem extends FileSystem {
   }
 
   /** Waits for all streams' writes to the inode. Failures are left to the streams' owners. */
-  void settle(long inode) {
-    for (ChannelOutput output : outputs.getOrDefault(inode, Set.of())) {
+  void awaitWrites(long inode) {
+    for (TroupeOutputStream output : outputs.getOrDefault(inode, Set.of())) {
       try {
-        output.settle();
+        output.awaitWrites();
       } catch (IOException e) {
         // The stream's next call reports the failure.
       }
     }
   }
 
-  FileStat stat(TroupePath path, boolean follow) throws IOException {
-    Attributes a = tree().existing(path, follow).there().orElseThrow();
+  TroupeFileAttributes stat(TroupePath path, boolean follow) throws IOException {
+    Attributes a = operations().existing(path, follow).attributes().orElseThrow();
     if (outputs.containsKey(a.inode())) {
-      settle(a.inode());
-      a = Failures.value(tree.inodes().getAttributes(a.inode()), path);
+      awaitWrites(a.inode());
+      a = NioErrorMapper.value(operations.inodes().getAttributes(a.inode()), path);
     }
-    return new FileStat(location.toString(), a);
+    return new TroupeFileAttributes(volumeUri.toString(), a);
   }
 
   /** Flushes and closes all open files, and closes the client if this file system created it. */
@@ -179,7 +180,7 @@ final class TroupeFileSystem extends FileSystem {
 
   @Override
   public boolean isReadOnly() {
-    return tree.inodes().isReadOnly();
+    return operations.inodes().isReadOnly();
   }
 
   @Override
@@ -194,12 +195,12 @@ final class TroupeFileSystem extends FileSystem {
 
   @Override
   public Iterable<FileStore> getFileStores() {
-    return List.of(new VolumeStore(this));
+    return List.of(new TroupeFileStore(this));
   }
 
   @Override
   public Set<String> supportedFileAttributeViews() {
-    return NamedAttributes.VIEWS;
+    return NamedAttributeAccessor.VIEWS;
   }
 
   @Override
@@ -210,17 +211,17 @@ final class TroupeFileSystem extends FileSystem {
         all.append(all.isEmpty() ? "" : "/").append(next);
       }
     }
-    return TroupePath.of(this, Text.bytes(all.toString()));
+    return TroupePath.of(this, PathStringCodec.encode(all.toString()));
   }
 
   @Override
   public PathMatcher getPathMatcher(String syntaxAndPattern) {
-    return Globs.matcher(syntaxAndPattern);
+    return PathMatcherFactory.matcher(syntaxAndPattern);
   }
 
   @Override
   public UserPrincipalLookupService getUserPrincipalLookupService() {
-    return new Principals();
+    return new NumericPrincipalLookup();
   }
 
   @Override
@@ -230,6 +231,6 @@ final class TroupeFileSystem extends FileSystem {
 
   @Override
   public String toString() {
-    return location.toString();
+    return volumeUri.toString();
   }
 }

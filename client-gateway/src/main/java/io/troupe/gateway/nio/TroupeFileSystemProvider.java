@@ -75,11 +75,11 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
   /** Key of the umask. */
   public static final String UMASK = "umask";
 
-  private static final int USUAL_FILE = 0666;
-  private static final int USUAL_DIRECTORY = 0777;
+  private static final int DEFAULT_FILE_MODE = 0666;
+  private static final int DEFAULT_DIRECTORY_MODE = 0777;
 
   /** The open file systems. A value is empty while its file system is being opened. */
-  private final Map<Location, Optional<TroupeFileSystem>> open = new HashMap<>();
+  private final Map<VolumeUri, Optional<TroupeFileSystem>> open = new HashMap<>();
 
   /** For {@link java.util.ServiceLoader}. */
   public TroupeFileSystemProvider() {}
@@ -94,73 +94,73 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
   /** Opens a volume. Any path after the volume name is ignored. */
   @Override
   public FileSystem newFileSystem(URI uri, Map<String, ?> env) throws IOException {
-    Location location = Location.of(uri).location();
-    Environment environment = Environment.of(env);
+    VolumeUri volumeUri = VolumeUri.parse(uri).volumeUri();
+    NioFileSystemOptions nioFileSystemOptions = NioFileSystemOptions.of(env);
     synchronized (open) {
-      if (open.putIfAbsent(location, Optional.empty()) != null) {
-        throw new FileSystemAlreadyExistsException(location.toString());
+      if (open.putIfAbsent(volumeUri, Optional.empty()) != null) {
+        throw new FileSystemAlreadyExistsException(volumeUri.toString());
       }
     }
     TroupeFileSystem made = null;
     try {
-      made = environment.open(this, location, () -> forget(location));
+      made = nioFileSystemOptions.open(this, volumeUri, () -> forget(volumeUri));
       return made;
     } finally {
       synchronized (open) {
         if (made == null) {
-          open.remove(location);
+          open.remove(volumeUri);
         } else {
-          open.put(location, Optional.of(made));
+          open.put(volumeUri, Optional.of(made));
         }
       }
     }
   }
 
-  private void forget(Location location) {
+  private void forget(VolumeUri volumeUri) {
     synchronized (open) {
-      open.remove(location);
+      open.remove(volumeUri);
     }
   }
 
-  private TroupeFileSystem fileSystem(Location location) {
+  private TroupeFileSystem fileSystem(VolumeUri volumeUri) {
     synchronized (open) {
-      return open.getOrDefault(location, Optional.empty())
-          .orElseThrow(() -> new FileSystemNotFoundException(location.toString()));
+      return open.getOrDefault(volumeUri, Optional.empty())
+          .orElseThrow(() -> new FileSystemNotFoundException(volumeUri.toString()));
     }
   }
 
   @Override
   public FileSystem getFileSystem(URI uri) {
-    return fileSystem(Location.of(uri).location());
+    return fileSystem(VolumeUri.parse(uri).volumeUri());
   }
 
   @Override
   public Path getPath(URI uri) {
-    Location.Place place = Location.of(uri);
-    return TroupePath.of(fileSystem(place.location()), place.path());
+    VolumeUri.VolumeAndPath volumeAndPath = VolumeUri.parse(uri);
+    return TroupePath.of(fileSystem(volumeAndPath.volumeUri()), volumeAndPath.path());
   }
 
   // ---- data
 
-  private static TroupeChannel channel(Path path, OpenMode mode, FileAttribute<?>... attributes)
-      throws IOException {
+  private static TroupeFileChannel channel(
+      Path path, NioOpenMode mode, FileAttribute<?>... attributes) throws IOException {
     TroupePath p = TroupePath.of(path);
     TroupeFileSystem fs = p.fileSystem();
-    return fs.open(p, mode, fs.tree().access().mode(USUAL_FILE, attributes));
+    return fs.open(p, mode, fs.operations().creationDefaults().mode(DEFAULT_FILE_MODE, attributes));
   }
 
   @Override
   public SeekableByteChannel newByteChannel(
       Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
       throws IOException {
-    return channel(path, OpenMode.of(options), attributes);
+    return channel(path, NioOpenMode.of(options), attributes);
   }
 
   @Override
   public FileChannel newFileChannel(
       Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
       throws IOException {
-    return channel(path, OpenMode.of(options), attributes);
+    return channel(path, NioOpenMode.of(options), attributes);
   }
 
   /** Without an executor, each operation runs on its own virtual thread. */
@@ -174,18 +174,18 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
     if (options.contains(StandardOpenOption.APPEND)) {
       throw new UnsupportedOperationException("an asynchronous channel cannot APPEND");
     }
-    OpenMode mode = OpenMode.of(options);
+    NioOpenMode mode = NioOpenMode.of(options);
     Executor threads = executor != null ? executor : Thread::startVirtualThread;
-    return new AsyncChannel(channel(path, mode, attributes), mode, threads);
+    return new TroupeAsyncFileChannel(channel(path, mode, attributes), mode, threads);
   }
 
   @Override
   public InputStream newInputStream(Path path, OpenOption... options) throws IOException {
-    OpenMode mode = OpenMode.of(new HashSet<>(List.of(options)));
+    NioOpenMode mode = NioOpenMode.of(new HashSet<>(List.of(options)));
     if (mode.write()) {
       throw new UnsupportedOperationException("an input stream does not write");
     }
-    return new ChannelInput(channel(path, mode));
+    return new TroupeInputStream(channel(path, mode));
   }
 
   @Override
@@ -199,8 +199,8 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
       throw new IllegalArgumentException("an output stream does not read");
     }
     all.add(StandardOpenOption.WRITE);
-    OpenMode mode = OpenMode.of(all);
-    TroupeChannel channel = channel(path, mode);
+    NioOpenMode mode = NioOpenMode.of(all);
+    TroupeFileChannel channel = channel(path, mode);
     return mode.synced()
         ? Channels.newOutputStream(channel)
         : channel.path().fileSystem().output(channel, mode.append());
@@ -208,25 +208,27 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
 
   // ---- names
 
-  private static Tree tree(Path path) {
-    return TroupePath.of(path).fileSystem().tree();
+  private static NioPathOperations operations(Path path) {
+    return TroupePath.of(path).fileSystem().operations();
   }
 
   @Override
   public DirectoryStream<Path> newDirectoryStream(
       Path directory, DirectoryStream.Filter<? super Path> filter) throws IOException {
     TroupePath path = TroupePath.of(directory);
-    Attributes a = tree(path).attributes(path, true);
+    Attributes a = operations(path).attributes(path, true);
     if (!a.isDirectory()) {
       throw new NotDirectoryException(path.toString());
     }
-    return new Listing(path, a.inode(), filter);
+    return new TroupeDirectoryStream(path, a.inode(), filter);
   }
 
   @Override
   public void createDirectory(Path directory, FileAttribute<?>... attributes) throws IOException {
-    Tree tree = tree(directory);
-    tree.makeDirectory(TroupePath.of(directory), tree.access().mode(USUAL_DIRECTORY, attributes));
+    NioPathOperations operations = operations(directory);
+    operations.makeDirectory(
+        TroupePath.of(directory),
+        operations.creationDefaults().mode(DEFAULT_DIRECTORY_MODE, attributes));
   }
 
   @Override
@@ -235,32 +237,32 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
     if (attributes.length > 0) {
       throw new UnsupportedOperationException("a symbolic link cannot be created with attributes");
     }
-    tree(link).makeLink(TroupePath.of(link), TroupePath.of(target).bytes());
+    operations(link).makeSymlink(TroupePath.of(link), TroupePath.of(target).bytes());
   }
 
   @Override
   public void createLink(Path link, Path existing) throws IOException {
-    tree(link).link(TroupePath.of(link), TroupePath.of(existing));
+    operations(link).link(TroupePath.of(link), TroupePath.of(existing));
   }
 
   @Override
   public Path readSymbolicLink(Path link) throws IOException {
-    return tree(link).readLink(TroupePath.of(link));
+    return operations(link).readLink(TroupePath.of(link));
   }
 
   @Override
   public void delete(Path path) throws IOException {
-    tree(path).delete(TroupePath.of(path));
+    operations(path).delete(TroupePath.of(path));
   }
 
   @Override
   public void copy(Path source, Path target, CopyOption... options) throws IOException {
-    Copies.copy(source, target, options);
+    CopyMoveOperation.copy(source, target, options);
   }
 
   @Override
   public void move(Path source, Path target, CopyOption... options) throws IOException {
-    Copies.move(source, target, options);
+    CopyMoveOperation.move(source, target, options);
   }
 
   // ---- attributes
@@ -273,7 +275,7 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
     TroupePath p = TroupePath.of(path);
     return other instanceof TroupePath o
         && p.fileSystem() == o.fileSystem()
-        && tree(p).attributes(p, true).inode() == tree(o).attributes(o, true).inode();
+        && operations(p).attributes(p, true).inode() == operations(o).attributes(o, true).inode();
   }
 
   @Override
@@ -285,31 +287,33 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
   @Override
   public FileStore getFileStore(Path path) throws IOException {
     TroupePath p = TroupePath.of(path);
-    Attributes unused = tree(p).attributes(p, true);
-    return new VolumeStore(p.fileSystem());
+    Attributes unused = operations(p).attributes(p, true);
+    return new TroupeFileStore(p.fileSystem());
   }
 
   /** Reports what an open would do: only a restricted key is refused reading or writing. */
   @Override
   public void checkAccess(Path path, AccessMode... modes) throws IOException {
-    tree(path).checkAccess(TroupePath.of(path), List.of(modes));
+    operations(path).checkAccess(TroupePath.of(path), List.of(modes));
   }
 
   @Override
   public <V extends FileAttributeView> @Nullable V getFileAttributeView(
       Path path, Class<V> type, LinkOption... options) {
     TroupePath p = TroupePath.of(path);
-    boolean follow = OpenMode.follows(options);
+    boolean follow = NioOpenMode.follows(options);
     if (type == BasicFileAttributeView.class) {
-      return type.cast(new FileView("basic", p, follow));
+      return type.cast(new TroupeFileAttributeView("basic", p, follow));
     }
     if (type == PosixFileAttributeView.class) {
-      return type.cast(new FileView("posix", p, follow));
+      return type.cast(new TroupeFileAttributeView("posix", p, follow));
     }
     if (type == FileOwnerAttributeView.class) {
-      return type.cast(new FileView("owner", p, follow));
+      return type.cast(new TroupeFileAttributeView("owner", p, follow));
     }
-    return type == UserDefinedFileAttributeView.class ? type.cast(new XattrView(p, follow)) : null;
+    return type == UserDefinedFileAttributeView.class
+        ? type.cast(new UserXattrView(p, follow))
+        : null;
   }
 
   @Override
@@ -319,18 +323,19 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
       throw new UnsupportedOperationException("attributes of " + type);
     }
     TroupePath p = TroupePath.of(path);
-    return type.cast(p.fileSystem().stat(p, OpenMode.follows(options)));
+    return type.cast(p.fileSystem().stat(p, NioOpenMode.follows(options)));
   }
 
   @Override
   public Map<String, Object> readAttributes(Path path, String attributes, LinkOption... options)
       throws IOException {
-    return NamedAttributes.read(TroupePath.of(path), attributes, OpenMode.follows(options));
+    return NamedAttributeAccessor.read(
+        TroupePath.of(path), attributes, NioOpenMode.follows(options));
   }
 
   @Override
   public void setAttribute(Path path, String attribute, Object value, LinkOption... options)
       throws IOException {
-    NamedAttributes.set(TroupePath.of(path), attribute, value, OpenMode.follows(options));
+    NamedAttributeAccessor.set(TroupePath.of(path), attribute, value, NioOpenMode.follows(options));
   }
 }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TroupePath implements Path {
   private static final Name EMPTY = Name.of("");
-  private static final Name HERE = Name.of(".");
-  private static final Name UP = Name.of("..");
+  private static final Name DOT = Name.of(".");
+  private static final Name DOT_DOT = Name.of("..");
 
   private final TroupeFileSystem fs;
   private final boolean absolute;
@@ -59,7 +59,8 @@ final class TroupePath implements Path {
         }
         begin = i + 1;
       } else if (bytes[i] == 0) {
-        throw new InvalidPathException(Text.of(bytes), "a name cannot have the character NUL", i);
+        throw new InvalidPathException(
+            PathStringCodec.decode(bytes), "a name cannot have the character NUL", i);
       }
     }
     return new TroupePath(
@@ -193,9 +194,9 @@ final class TroupePath implements Path {
   private TroupePath normalized() {
     List<Name> left = new ArrayList<>(names.size());
     for (Name name : names) {
-      if (name.equals(UP) && !left.isEmpty() && !left.getLast().equals(UP)) {
+      if (name.equals(DOT_DOT) && !left.isEmpty() && !left.getLast().equals(DOT_DOT)) {
         left.removeLast();
-      } else if (!name.equals(HERE) && !(name.equals(UP) && absolute)) {
+      } else if (!name.equals(DOT) && !(name.equals(DOT_DOT) && absolute)) {
         left.add(name);
       }
     }
@@ -238,13 +239,13 @@ final class TroupePath implements Path {
       common++;
     }
     List<Name> up = begin.subList(common, begin.size());
-    if (up.contains(UP)) {
+    if (up.contains(DOT_DOT)) {
       throw new IllegalArgumentException(
           "cannot compute a relative path from " + this + " to " + other);
     }
-    List<Name> way = new ArrayList<>(Collections.nCopies(up.size(), UP));
-    way.addAll(end.subList(common, end.size()));
-    return new TroupePath(fs, false, Collections.unmodifiableList(way));
+    List<Name> relative = new ArrayList<>(Collections.nCopies(up.size(), DOT_DOT));
+    relative.addAll(end.subList(common, end.size()));
+    return new TroupePath(fs, false, Collections.unmodifiableList(relative));
   }
 
   @Override
@@ -263,12 +264,12 @@ final class TroupePath implements Path {
 
   @Override
   public Path toRealPath(LinkOption... options) throws IOException {
-    boolean follow = OpenMode.follows(options);
+    boolean follow = NioOpenMode.follows(options);
     if (!follow && !hasDots()) {
-      fs.tree().attributes(this, false);
+      fs.operations().attributes(this, false);
       return toAbsolute();
     }
-    return fs.tree().realPath(this, follow);
+    return fs.operations().realPath(this, follow);
   }
 
   @Override
@@ -300,7 +301,7 @@ final class TroupePath implements Path {
   public String toString() {
     String t = text;
     if (t == null) {
-      t = Text.of(bytes());
+      t = PathStringCodec.decode(bytes());
       text = t;
     }
     return t;

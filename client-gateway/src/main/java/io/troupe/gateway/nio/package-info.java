@@ -3,9 +3,9 @@
  * troupe://HOST:PORT/VOLUME/PATH}. Start with {@link
  * io.troupe.gateway.nio.TroupeFileSystemProvider}.
  *
- * <p>Paths are byte strings, which {@link io.troupe.gateway.nio.Text} converts to and from text.
- * {@link io.troupe.gateway.nio.Walk} resolves paths, and only {@link
- * io.troupe.gateway.nio.Failures} maps errors to exceptions.
+ * <p>Paths are byte strings, which {@link io.troupe.gateway.nio.PathStringCodec} converts to and
+ * from text. {@link io.troupe.gateway.nio.NioPathResolver} resolves paths, and only {@link
+ * io.troupe.gateway.nio.NioErrorMapper} maps errors to exceptions.
  */
 @NullMarked
 package io.troupe.gateway.nio;

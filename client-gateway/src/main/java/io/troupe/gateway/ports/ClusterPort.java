@@ -122,14 +122,14 @@ public interface ClusterPort {
           ? Optional.empty()
           : Optional.of(unreachable(Errno.ESTALE, "the volume was removed"));
     }
-    return whyUnreachable(record.get().keepers()).map(why -> unreachable(Errno.EAGAIN, why));
+    return unreachableReason(record.get().keepers()).map(why -> unreachable(Errno.EAGAIN, why));
   }
 
   /** Returns a reason if all members of a partition are known to be offline. */
-  private Optional<String> whyUnreachable(List<NodeId> keepers) {
+  private Optional<String> unreachableReason(List<NodeId> members) {
     Optional<String> why = Optional.empty();
-    for (NodeId keeper : keepers) {
-      why = whyOffline(keeper, "MRC");
+    for (NodeId member : members) {
+      why = whyOffline(member, "MRC");
       if (why.isEmpty()) {
         return why;
       }

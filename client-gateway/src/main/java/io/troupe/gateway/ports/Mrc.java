@@ -50,40 +50,40 @@ public final class Mrc {
   private static final Logger LOG = LoggerFactory.getLogger(Mrc.class);
 
   /** Starts with "@", so it cannot be mistaken for the name of a key. */
-  private static final String MACHINE = machine();
+  private static final String HOST_NAME = hostName();
 
-  private static final Duration COMMIT = Duration.ofSeconds(1);
+  private static final Duration COMMIT_MARGIN = Duration.ofSeconds(1);
 
   /**
    * MRCs forget the result of a change after twice this time, so even a hard mount retries no
    * longer.
    */
-  private static final Duration REMEMBERED = Duration.ofDays(1);
+  private static final Duration MAX_RETRY_PERIOD = Duration.ofDays(1);
 
   private final ClusterPort cluster;
   private final Retry retry;
   private final Supplier<MetadataDurability> durability;
-  private final ChangeIds changes;
-  private final ServingVolumes serving;
-  private final Optional<RelaxedReads> relaxed;
+  private final OperationIdAllocator changes;
+  private final MrcIncarnationCache incarnations;
+  private final Optional<BoundedStalenessReader> relaxed;
   private final Supplier<Optional<Holder>> holder;
-  private final Dependence dependence;
+  private final WriteBackDependency dependency;
 
   private Mrc(
       ClusterPort cluster,
       Retry retry,
       Supplier<MetadataDurability> durability,
-      ChangeIds changes,
-      ServingVolumes serving,
-      Optional<RelaxedReads> relaxed,
+      OperationIdAllocator changes,
+      MrcIncarnationCache incarnations,
+      Optional<BoundedStalenessReader> relaxed,
       Supplier<Optional<Holder>> holder,
-      Dependence dependence) {
-    this.dependence = dependence;
+      WriteBackDependency dependency) {
+    this.dependency = dependency;
     this.cluster = cluster;
     this.retry = retry;
     this.durability = durability;
     this.changes = changes;
-    this.serving = serving;
+    this.incarnations = incarnations;
     this.relaxed = relaxed;
     this.holder = holder;
   }
@@ -99,11 +99,11 @@ public final class Mrc {
         cluster,
         retry,
         () -> durability,
-        new ChangeIds(UUID.randomUUID()),
-        new ServingVolumes(cluster, retry.timer()),
+        new OperationIdAllocator(UUID.randomUUID()),
+        new MrcIncarnationCache(cluster, retry.timer()),
         Optional.empty(),
         Optional::empty,
-        new Dependence.OnPartition());
+        new WriteBackDependency.OnPartition());
   }
 
   /**
@@ -117,13 +117,13 @@ public final class Mrc {
         cluster,
         retry,
         () -> durability,
-        new ChangeIds(UUID.randomUUID()),
-        new ServingVolumes(cluster, retry.timer()),
+        new OperationIdAllocator(UUID.randomUUID()),
+        new MrcIncarnationCache(cluster, retry.timer()),
         Optional.of(
-            new RelaxedReads(
+            new BoundedStalenessReader(
                 cluster, retry, staleness, ThreadLocalRandom.current().nextInt(1 << 16))),
         Optional::empty,
-        new Dependence.OnPartition());
+        new WriteBackDependency.OnPartition());
   }
 
   /** Returns a view of this client that uses the volume's durability from the DIR. */
@@ -135,7 +135,7 @@ public final class Mrc {
                 .volume(volume)
                 .flatMap(v -> v.policy().durability())
                 .orElseGet(durability);
-    return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed, holder, dependence);
+    return new Mrc(cluster, retry, ofVolume, changes, incarnations, relaxed, holder, dependency);
   }
 
   /**
@@ -148,10 +148,10 @@ public final class Mrc {
         retry,
         durability,
         changes,
-        serving,
+        incarnations,
         relaxed,
         () -> who.areTaken() ? taking : Optional.empty(),
-        dependence);
+        dependency);
   }
 
   /** Returns a view whose changes are acknowledged only when the MRC has synced them. */
@@ -161,27 +161,27 @@ public final class Mrc {
         retry,
         () -> MetadataDurability.ALWAYS,
         changes,
-        serving,
+        incarnations,
         relaxed,
         holder,
-        dependence);
+        dependency);
   }
 
-  private Mrc with(Dependence other) {
-    return new Mrc(cluster, retry, durability, changes, serving, relaxed, holder, other);
+  private Mrc with(WriteBackDependency other) {
+    return new Mrc(cluster, retry, durability, changes, incarnations, relaxed, holder, other);
   }
 
   /**
    * Returns a view for requests that depend on only one {@linkplain
-   * io.troupe.actors.delegation.Subjects cache key}.
+   * io.troupe.actors.delegation.DelegationKeys cache key}.
    */
   public Mrc about(long subject) {
-    return with(new Dependence.OnSubject(subject));
+    return with(new WriteBackDependency.OnCacheKey(subject));
   }
 
   /** Returns a view for requests that may involve partitions other than their target. */
   public Mrc across() {
-    return with(new Dependence.OnVolume());
+    return with(new WriteBackDependency.OnVolume());
   }
 
   /**
@@ -191,10 +191,10 @@ public final class Mrc {
       PartitionId partition, Supplier<CompletionStage<Result<T>>> ask) {
     Optional<Holder> by = holder.get();
     // A removal that is queued for another partition may free the quota that this request needs.
-    Dependence on =
-        dependence instanceof Dependence.OnPartition && hasQuotas(partition)
-            ? new Dependence.OnVolume()
-            : dependence;
+    WriteBackDependency on =
+        dependency instanceof WriteBackDependency.OnPartition && hasQuotas(partition)
+            ? new WriteBackDependency.OnVolume()
+            : dependency;
     List<Integer> first = by.isPresent() ? on.partitions(by.get(), partition) : List.of();
     return first.isEmpty()
         ? ask.get()
@@ -213,7 +213,7 @@ public final class Mrc {
 
   /** Returns the serving incarnation of a Volume. Makes one attempt, because callers retry. */
   public CompletionStage<Result<Incarnation>> incarnation(PartitionId partition) {
-    return serving.ask(partition).thenApply(r -> r.map(ServingVolumes.Answer::told));
+    return incarnations.query(partition).thenApply(r -> r.map(MrcIncarnationCache.Reply::reported));
   }
 
   /** Reads from the namespace at the client's consistency level. */
@@ -227,24 +227,25 @@ public final class Mrc {
   /**
    * Runs a read whose dependencies are known only from its reply.
    *
-   * @param shown extracts the reply's cache keys; if one has a queued change, the read is repeated
-   *     after a flush
+   * @param keysInReply extracts the reply's cache keys; if one has a queued change, the read is
+   *     repeated after a flush
    */
   public <T> CompletionStage<Result<T>> read(
       PartitionId partition,
       Function<ActorRef<Result<T>>, VolumeCommand.Read> command,
-      Function<Result<T>, LongStream> shown) {
+      Function<Result<T>, LongStream> keysInReply) {
     Optional<Holder> by = holder.get();
     long before = by.map(Holder::handOvers).orElse(0L);
     if (by.isEmpty() || !by.get().behind().contains(partition.number())) {
       return read(partition, command);
     }
-    Mrc behindAll = with(new Dependence.OnPartition());
+    Mrc flushingAll = with(new WriteBackDependency.OnPartition());
     return read(partition, command)
         .thenCompose(
             answer ->
-                shown.apply(answer).anyMatch(by.get()::isDeferred) || by.get().handOvers() != before
-                    ? behindAll.read(partition, command)
+                keysInReply.apply(answer).anyMatch(by.get()::isDeferred)
+                        || by.get().handOvers() != before
+                    ? flushingAll.read(partition, command)
                     : CompletableFuture.completedFuture(answer));
   }
 
@@ -288,7 +289,7 @@ public final class Mrc {
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
     return behindDeferred(
         partition,
-        () -> noted(partition, retry.whileUnanswered(() -> attempt(partition, command))));
+        () -> logIfEio(partition, retry.whileUnanswered(() -> attempt(partition, command))));
   }
 
   private <T> CompletionStage<Result<T>> attempt(
@@ -327,7 +328,7 @@ public final class Mrc {
       BooleanSupplier mayBegin,
       PartitionId partition,
       Function<ActorRef<Result<T>>, VolumeCommand> command) {
-    return noted(
+    return logIfEio(
         partition,
         retry.whileUnanswered(
             () ->
@@ -338,7 +339,7 @@ public final class Mrc {
                             Errno.EAGAIN, "the MRC has not answered an earlier request"))));
   }
 
-  private static <T> CompletionStage<Result<T>> noted(
+  private static <T> CompletionStage<Result<T>> logIfEio(
       PartitionId partition, CompletionStage<Result<T>> answer) {
     return answer.thenApply(
         result -> {
@@ -362,9 +363,10 @@ public final class Mrc {
       Memo memo,
       Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
     AtomicBoolean opens = new AtomicBoolean();
-    Optional<HeldChange> held = holder.get().map(h -> new HeldChange(h, partition));
+    Optional<InFlightChangeTracker> held =
+        holder.get().map(h -> new InFlightChangeTracker(h, partition));
     CompletionStage<Result<T>> answer =
-        inTurn(
+        changeAfterFlush(
             partition,
             memo,
             held,
@@ -375,13 +377,13 @@ public final class Mrc {
                       VolumeCommand.Repeatable asked = command.apply(r);
                       opens.set(asked instanceof VolumeCommand.OpenFile);
                       return new VolumeCommand.Once(
-                          held.map(h -> h.of(attempt, asked)).orElse(attempt), asked);
+                          held.map(h -> h.tag(attempt, asked)).orElse(attempt), asked);
                     }));
-    return noted(partition, answer)
+    return logIfEio(partition, answer)
         .whenComplete(
             (result, failure) -> {
               if (!opens.get()) { // an open changes nothing that a read shows
-                answered(partition, result);
+                recordOwnChange(partition, result);
               }
             });
   }
@@ -395,10 +397,11 @@ public final class Mrc {
   /** Sends a change to a File. It takes effect once, even if another process retries it. */
   public <T> CompletionStage<Result<T>> once(
       FileId file, Memo memo, BiFunction<Attempt, ActorRef<Result<T>>, FileCommand> command) {
-    Optional<HeldChange> held = holder.get().map(h -> new HeldChange(h, file.partition()));
+    Optional<InFlightChangeTracker> held =
+        holder.get().map(h -> new InFlightChangeTracker(h, file.partition()));
     CompletionStage<Result<T>> answer =
         (hasQuotas(file.partition()) ? across() : about(file.inode()))
-            .inTurn(
+            .changeAfterFlush(
                 file.partition(),
                 memo,
                 held,
@@ -407,16 +410,16 @@ public final class Mrc {
                         file,
                         r ->
                             command.apply(
-                                held.map(h -> h.ofTruncate(attempt, file.inode())).orElse(attempt),
+                                held.map(h -> h.tagTruncate(attempt, file.inode())).orElse(attempt),
                                 r)));
-    return answer.whenComplete((result, failure) -> answered(file.partition(), result));
+    return answer.whenComplete((result, failure) -> recordOwnChange(file.partition(), result));
   }
 
   /**
    * Makes later relaxed reads reflect a change that a master has answered. Unanswered changes are
    * ignored, because reads would otherwise block while there is no master.
    */
-  private void answered(PartitionId partition, @Nullable Result<?> result) {
+  private void recordOwnChange(PartitionId partition, @Nullable Result<?> result) {
     boolean byMaster =
         result != null && !(result instanceof Result.Failed<?> f && f.errno() == Errno.EIO);
     if (byMaster) {
@@ -424,29 +427,29 @@ public final class Mrc {
     }
   }
 
-  private <T> CompletionStage<Result<T>> inTurn(
+  private <T> CompletionStage<Result<T>> changeAfterFlush(
       PartitionId partition,
       Memo memo,
-      Optional<HeldChange> held,
+      Optional<InFlightChangeTracker> held,
       Function<Attempt, CompletionStage<Result<T>>> ask) {
-    return behindDeferred(partition, () -> named(partition, memo, held, ask))
-        .whenComplete((result, failure) -> held.ifPresent(h -> h.ended(result)));
+    return behindDeferred(partition, () -> retryWithOperationId(partition, memo, held, ask))
+        .whenComplete((result, failure) -> held.ifPresent(h -> h.finish(result)));
   }
 
   /**
    * Assigns an operation id to a change, and retries until it is answered. Each retry first queries
    * the incarnation, because the master or its clock may have changed.
    */
-  private <T> CompletionStage<Result<T>> named(
+  private <T> CompletionStage<Result<T>> retryWithOperationId(
       PartitionId partition,
       Memo memo,
-      Optional<HeldChange> held,
+      Optional<InFlightChangeTracker> held,
       Function<Attempt, CompletionStage<Result<T>>> ask) {
     Optional<OperationId> before =
         memo.before()
             .filter(n -> !n.isDeferred())
             .map(n -> new OperationId(new UUID(n.a(), n.b()), (int) n.c(), n.d()));
-    Optional<OperationId> taken = before.or(changes::take);
+    Optional<OperationId> taken = before.or(changes::allocate);
     if (taken.isEmpty()) {
       return CompletableFuture.completedFuture(
           Result.failed(Errno.EIO, "this client has " + OperationId.PLACES + " changes in flight"));
@@ -461,7 +464,7 @@ public final class Mrc {
     AtomicBoolean asked = new AtomicBoolean(before.isPresent());
     long begun = retry.timer().nanos();
     long begunAwake = retry.timer().awakeNanos();
-    Function<ServingVolumes.Serving, CompletionStage<Result<T>>> attempt =
+    Function<MrcIncarnationCache.Entry, CompletionStage<Result<T>>> attempt =
         s -> {
           Attempt next =
               new Attempt(
@@ -470,33 +473,33 @@ public final class Mrc {
                   s.incarnation(),
                   s.micros(deadlineNanos(begunAwake)),
                   Optional.of(durability.get()));
-          held.ifPresent(h -> h.asks(next));
+          held.ifPresent(h -> h.beforeAttempt(next));
           return ask.apply(
               isWatched(partition.volume()) ? next.by(requester(memo.uid()), List.of()) : next);
         };
     return retry
         .whileUnanswered(
             () -> {
-              if (retry.timer().nanos() - begun > REMEMBERED.toNanos()) {
+              if (retry.timer().nanos() - begun > MAX_RETRY_PERIOD.toNanos()) {
                 return CompletableFuture.completedFuture(
                     Result.<T>failed(Errno.EIO, "no MRC has answered for a day"));
               }
-              Optional<ServingVolumes.Serving> known =
-                  asked.get() ? Optional.empty() : serving.last(partition);
+              Optional<MrcIncarnationCache.Entry> known =
+                  asked.get() ? Optional.empty() : incarnations.last(partition);
               return known.isPresent()
                   ? attempt.apply(known.get())
-                  : serving
-                      .ask(partition)
+                  : incarnations
+                      .query(partition)
                       .thenCompose(
                           r ->
-                              r instanceof Result.Failed<ServingVolumes.Answer> f
+                              r instanceof Result.Failed<MrcIncarnationCache.Reply> f
                                   ? CompletableFuture.completedFuture(f.as())
-                                  : attempt.apply(r.orThrow().by()));
+                                  : attempt.apply(r.orThrow().entry()));
             })
         .whenComplete(
             (result, failure) -> {
               if (before.isEmpty()) {
-                memo.afterwards(() -> changes.giveBack(id));
+                memo.afterwards(() -> changes.release(id));
               }
             });
   }
@@ -505,7 +508,7 @@ public final class Mrc {
   private long deadlineNanos(long begunAwake) {
     long now = retry.timer().nanos();
     long waited = retry.isHard() ? 0 : retry.timer().awakeNanos() - begunAwake;
-    return now - waited + beginsWithin().toNanos();
+    return now - waited + startWindow().toNanos();
   }
 
   /** Applies the retry policy to an MRC request that the caller sends itself. */
@@ -520,10 +523,10 @@ public final class Mrc {
 
   /** Returns a requester with this host's name, which a gate replaces with the key's name. */
   public static Requester requester(OptionalInt uid) {
-    return new Requester(MACHINE, uid);
+    return new Requester(HOST_NAME, uid);
   }
 
-  private static String machine() {
+  private static String hostName() {
     try {
       return "@" + Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
     } catch (IOException e) {
@@ -535,9 +538,9 @@ public final class Mrc {
    * Returns the time within which an MRC must start a change. It must be on disk before this client
    * times out, also by the clock of an MRC that takes over.
    */
-  private Duration beginsWithin() {
+  private Duration startWindow() {
     Duration quarter = retry.limit().dividedBy(4);
-    return retry.limit().minus(quarter.compareTo(COMMIT) < 0 ? quarter : COMMIT);
+    return retry.limit().minus(quarter.compareTo(COMMIT_MARGIN) < 0 ? quarter : COMMIT_MARGIN);
   }
 
   /** Sends an idempotent request to a File, with retries. */
@@ -553,31 +556,32 @@ public final class Mrc {
    * which side is slow, so the Volume, which waits for no OSD, is probed to see whether the MRC is
    * alive.
    *
-   * @param isThere whether the OSDs have responded recently, in which case slow disks get more time
-   * @param longest the total timeout
+   * @param osdsAreAlive whether the OSDs have responded recently, in which case slow disks get more
+   *     time
+   * @param maxWait the total timeout
    */
   public <T> CompletionStage<Result<T>> ask(
       FileId file,
       Function<ActorRef<Result<T>>, FileCommand> command,
-      BooleanSupplier isThere,
-      Duration longest) {
+      BooleanSupplier osdsAreAlive,
+      Duration maxWait) {
     Duration limit = retry.limit();
-    AtomicBoolean mrcIsThere = new AtomicBoolean();
+    AtomicBoolean mrcIsAlive = new AtomicBoolean();
     return new Retry(
-            retry.timer(), limit, longest.compareTo(limit) < 0 ? limit : longest, retry.isHard())
+            retry.timer(), limit, maxWait.compareTo(limit) < 0 ? limit : maxWait, retry.isHard())
         .whileUnanswered(
-            () -> mrcIsThere.get() && isThere.getAsBoolean(),
+            () -> mrcIsAlive.get() && osdsAreAlive.getAsBoolean(),
             () ->
                 cluster
                     .askFile(file, command)
                     .thenCompose(
                         result ->
                             result instanceof Result.Failed<T> f && f.errno() == Errno.EAGAIN
-                                ? serving
-                                    .ask(file.partition())
+                                ? incarnations
+                                    .query(file.partition())
                                     .thenApply(
                                         mrc -> {
-                                          mrcIsThere.set(mrc instanceof Result.Ok<?>);
+                                          mrcIsAlive.set(mrc instanceof Result.Ok<?>);
                                           return result;
                                         })
                                 : CompletableFuture.completedFuture(result)));

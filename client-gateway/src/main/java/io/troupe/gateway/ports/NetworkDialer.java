@@ -1,13 +1,13 @@
 package io.troupe.gateway.ports;
 
-import io.troupe.actors.security.Security;
+import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.gateway.relay.SessionNews;
 import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.link.Introduction;
-import io.troupe.sharding.link.RequestLink;
-import io.troupe.sharding.security.Artery;
-import io.troupe.sharding.security.Signpost;
+import io.troupe.sharding.link.ClientRequestConnection;
+import io.troupe.sharding.link.NodeHandshakeInfo;
+import io.troupe.sharding.security.ArteryTlsProvider;
+import io.troupe.sharding.security.PortDiscoveryReply;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -20,17 +20,17 @@ import java.util.function.Consumer;
 /**
  * Connects to a node's port, and falls back to the older protocols if the node runs release 0.2.
  */
-final class NetworkDialer implements Dialer {
-  private final LinkContext context;
-  private final Consumer<SessionNews> news;
+final class NetworkDialer implements NodeDialer {
+  private final ClientConnectionContext context;
+  private final Consumer<SessionNews> eventSink;
   private final ExecutorService blocking;
-  private final ArteryAdapter artery;
+  private final LegacyArteryAdapter artery;
 
-  NetworkDialer(LinkContext context, Consumer<SessionNews> news) {
+  NetworkDialer(ClientConnectionContext context, Consumer<SessionNews> eventSink) {
     this.context = context;
-    this.news = news;
+    this.eventSink = eventSink;
     this.blocking = context.newBlockingExecutor();
-    this.artery = new ArteryAdapter(context, news);
+    this.artery = new LegacyArteryAdapter(context, eventSink);
   }
 
   @Override
@@ -48,38 +48,38 @@ final class NetworkDialer implements Dialer {
 
   private NodeLink connect(String address) throws IOException {
     InetSocketAddress socket = ClusterNode.socket(address);
-    Security security = context.security();
+    TlsContext tlsContext = context.security();
     // A dying node hangs up like an old one, but it refuses the second connection.
-    for (int i = 0; i < 2 && Artery.allowsLinks(context.config(), security); i++) {
-      Optional<RequestLink.Opened> opened =
-          RequestLink.open(socket, security, context.maxMessageBytes(), blocking);
+    for (int i = 0; i < 2 && ArteryTlsProvider.allowsLinks(context.config(), tlsContext); i++) {
+      Optional<ClientRequestConnection.Opened> opened =
+          ClientRequestConnection.open(socket, tlsContext, context.maxMessageBytes(), blocking);
       if (opened.isPresent()) {
         return direct(opened.get().peer(), opened.get().link());
       }
     }
-    if (security.grant().isEmpty()) {
+    if (tlsContext.grant().isEmpty()) {
       return artery.connect(address);
     }
-    Signpost gate = Signpost.read(address, security);
+    PortDiscoveryReply gate = PortDiscoveryReply.read(address, tlsContext);
     return direct(
-        new Introduction(gate.node(), Optional.empty(), true, ""),
-        RequestLink.connect(
+        new NodeHandshakeInfo(gate.node(), Optional.empty(), true, ""),
+        ClientRequestConnection.connect(
             new InetSocketAddress(socket.getAddress(), gate.port()),
-            security,
+            tlsContext,
             gate.node(),
             context.maxMessageBytes(),
             blocking));
   }
 
-  private NodeLink direct(Introduction peer, RequestLink link) {
+  private NodeLink direct(NodeHandshakeInfo peer, ClientRequestConnection link) {
     KryoSerializer serializer = context.serializer();
-    link.listen(bytes -> news.accept((SessionNews) serializer.fromBinary(bytes)));
+    link.listen(bytes -> eventSink.accept((SessionNews) serializer.fromBinary(bytes)));
     return new NodeLink.Direct(peer, link);
   }
 
   @Override
-  public List<String> stay(List<String> sessions, List<String> ended) {
-    return artery.stay(sessions, ended);
+  public List<String> updateSessions(List<String> sessions, List<String> ended) {
+    return artery.updateSessions(sessions, ended);
   }
 
   @Override

@@ -1,13 +1,13 @@
 package io.troupe.gateway.ports;
 
-import io.troupe.sharding.link.Introduction;
-import io.troupe.sharding.link.RequestLink;
+import io.troupe.sharding.link.ClientRequestConnection;
+import io.troupe.sharding.link.NodeHandshakeInfo;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** A client's connection to one node. Thread-safe. */
 interface NodeLink {
-  Introduction peer();
+  NodeHandshakeInfo peer();
 
   /**
    * Sends a request. The result fails when the connection ends; a caller that stops waiting
@@ -18,7 +18,7 @@ interface NodeLink {
    */
   CompletableFuture<byte[]> ask(byte[] request, Duration limit);
 
-  boolean isOver();
+  boolean isClosed();
 
   /** Whether the node has been silent for a second since it was asked. */
   boolean isOverdue(long nowNanos);
@@ -29,15 +29,15 @@ interface NodeLink {
   void close();
 
   /** The usual kind: an outgoing TCP connection. */
-  record Direct(Introduction peer, RequestLink link) implements NodeLink {
+  record Direct(NodeHandshakeInfo peer, ClientRequestConnection link) implements NodeLink {
     @Override
     public CompletableFuture<byte[]> ask(byte[] request, Duration limit) {
       return link.ask(request, limit);
     }
 
     @Override
-    public boolean isOver() {
-      return link.isOver();
+    public boolean isClosed() {
+      return link.isClosed();
     }
 
     @Override

@@ -7,6 +7,6 @@ import java.util.Optional;
 /**
  * The reply to a request that arrived over a client link.
  *
- * @param by a routing hint for the next request: the node that serves the target, if known
+ * @param servedBy a routing hint for the next request: the node that serves the target, if known
  */
-public record DirectAnswer(Object answer, Optional<NodeId> by) implements KryoSerializable {}
+public record DirectAnswer(Object reply, Optional<NodeId> servedBy) implements KryoSerializable {}

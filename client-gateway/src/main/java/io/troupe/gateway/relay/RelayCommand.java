@@ -1,6 +1,6 @@
 package io.troupe.gateway.relay;
 
-import io.troupe.actors.access.Rights;
+import io.troupe.actors.access.AccessBits;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -44,7 +44,7 @@ public sealed interface RelayCommand extends KryoSerializable {
    * Requests permission to open a file or directory, and for a file a capability for its data.
    *
    * @param uid the client-side user id; empty for any of the key's users
-   * @param rights a mask of {@link Rights}
+   * @param rights a mask of {@link AccessBits}
    */
   record Use(FileId file, OptionalInt uid, int rights, ActorRef<Result<byte[]>> replyTo)
       implements ToGate {}

@@ -48,7 +48,7 @@ public interface Memo {
 
   /** Returns a view of this record with that requesting user. */
   default Memo by(int uid) {
-    return new UsersMemo(this, uid);
+    return new UserIdempotencyRecord(this, uid);
   }
 
   /** Returns a record with the same user that saves nothing. */

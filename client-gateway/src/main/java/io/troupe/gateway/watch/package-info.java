@@ -1,7 +1,7 @@
 /**
  * Translates the partitions' change feeds, which refer to inodes, into changes of paths below one
- * directory. {@link io.troupe.gateway.watch.WatchedTree} is the pure core; {@link
- * io.troupe.gateway.watch.TreeWatch} drives it.
+ * directory. {@link io.troupe.gateway.watch.WatchedPathIndex} is the pure core; {@link
+ * io.troupe.gateway.watch.DirectoryTreeWatcher} drives it.
  */
 @NullMarked
 package io.troupe.gateway.watch;

@@ -7,11 +7,11 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.gateway.io.BoundedIo;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.io.ThrottledObjectIo;
 import io.troupe.gateway.ports.Mrc;
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class AppendSimTest {
 
   private static final class Run {
     final SimTimer sim;
-    final SimCluster cluster;
+    final FakeSingleFileCluster cluster;
     final List<VolumeFileSystem> clients = new ArrayList<>();
     final List<Long> handles = new ArrayList<>();
     final List<Line> lines = new ArrayList<>();
@@ -45,11 +45,11 @@ final class AppendSimTest {
     int failed;
 
     /** Whether OSDs drop their in-memory state of the file during the appends. */
-    boolean forgets;
+    boolean passivates;
 
     Run(long seed) {
       sim = new SimTimer(seed);
-      cluster = new SimCluster(sim);
+      cluster = new FakeSingleFileCluster(sim);
       Retry retry = new Retry(sim, Duration.ofSeconds(5));
       for (int i = 0; i < CLIENTS; i++) {
         VolumeFileSystem fs =
@@ -57,7 +57,7 @@ final class AppendSimTest {
                 new VolumeId(new UUID(0, 1)),
                 cluster,
                 new Mrc(cluster, retry, MetadataDurability.ALWAYS),
-                new StripedIo(new BoundedIo(cluster, retry)),
+                new StripedIo(new ThrottledObjectIo(cluster, retry)),
                 retry,
                 SESSION,
                 sim);
@@ -68,7 +68,7 @@ final class AppendSimTest {
 
     private long open(VolumeFileSystem fs) {
       CompletableFuture<Result<OpenedFile>> opened =
-          fs.open(SimCluster.INODE, false).toCompletableFuture();
+          fs.open(FakeSingleFileCluster.INODE, false).toCompletableFuture();
       sim.run();
       return opened.join().orThrow().handle();
     }
@@ -91,16 +91,16 @@ final class AppendSimTest {
                   failed++;
                   assertThat(((Result.Failed<Long>) r).errno()).isEqualTo(Errno.EIO);
                 }
-                others();
+                backgroundActivity();
                 sim.soon(() -> append(client));
               });
     }
 
     /** Sometimes passivates a replica, or makes a client report its size. */
-    private void others() {
+    private void backgroundActivity() {
       switch (sim.random.nextInt(10)) {
         case 0 -> {
-          if (forgets) {
+          if (passivates) {
             cluster.osds.get(sim.random.nextInt(cluster.osds.size())).passivate();
           }
         }
@@ -126,22 +126,22 @@ final class AppendSimTest {
       long bytes = 0;
       for (Line line : lines) {
         for (int i = 0; i < line.length(); i++) {
-          assertThat(cluster.at(line.offset() + i))
+          assertThat(cluster.byteAt(line.offset() + i))
               .as("%s, byte %d", line, i)
               .isEqualTo(line.value());
         }
         end = Math.max(end, line.offset() + line.length());
         bytes += line.length();
       }
-      if (failed == 0 && !forgets) {
+      if (failed == 0 && !passivates) {
         assertThat(end).as("holes").isEqualTo(bytes);
       }
     }
   }
 
   @Test
-  void eachHasAPlaceOfItsOwn() {
-    Seeds.each(
+  void appendsNeverOverlap() {
+    SeededSimulationRunner.each(
         500,
         seed -> {
           Run run = new Run(seed);
@@ -153,12 +153,12 @@ final class AppendSimTest {
   }
 
   @Test
-  void anOsdThatBeginsAnewGivesNoPlaceAwayTwice() {
-    Seeds.each(
+  void restartedReplicaAssignsNoRangeTwice() {
+    SeededSimulationRunner.each(
         500,
         seed -> {
           Run run = new Run(seed);
-          run.forgets = true;
+          run.passivates = true;
           run.cluster.lossPercent = 2;
           run.cluster.silent = true;
           run.run();
@@ -167,8 +167,8 @@ final class AppendSimTest {
   }
 
   @Test
-  void whatIsLostOnTheWayIsAskedForAgainAndWrittenOnce() {
-    Seeds.each(
+  void retriedAppendIsWrittenOnce() {
+    SeededSimulationRunner.each(
         500,
         seed -> {
           Run run = new Run(seed);

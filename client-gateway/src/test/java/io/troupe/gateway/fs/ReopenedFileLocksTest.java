@@ -22,11 +22,11 @@ import org.junit.jupiter.api.Test;
 
 /** A file is closed while its MRC restarts, and is reopened and locked just afterwards. */
 final class ReopenedFileLocksTest {
-  private static final class Cluster extends SimCluster {
+  private static final class Cluster extends FakeSingleFileCluster {
     boolean losesCloses;
 
     /** Closes and claims of locks that arrived, in order. */
-    final List<Class<?>> heard = new ArrayList<>();
+    final List<Class<?>> received = new ArrayList<>();
 
     Cluster(SimTimer sim) {
       super(sim);
@@ -41,7 +41,7 @@ final class ReopenedFileLocksTest {
         return CompletableFuture.completedFuture(Result.failed(Errno.EAGAIN, "lost"));
       }
       if (c instanceof VolumeCommand.CloseFiles || c instanceof VolumeCommand.ClaimLocks) {
-        heard.add(c.getClass());
+        received.add(c.getClass());
       }
       return c instanceof VolumeCommand.ClaimLocks
           ? CompletableFuture.completedFuture((Result<T>) Result.ok(Done.DONE))
@@ -55,14 +55,14 @@ final class ReopenedFileLocksTest {
   private final VolumeFileSystem fs = cluster.client(retry, MetadataDurability.ALWAYS);
 
   private long open() {
-    CompletionStage<Result<OpenedFile>> opened = fs.open(SimCluster.INODE, false);
+    CompletionStage<Result<OpenedFile>> opened = fs.open(FakeSingleFileCluster.INODE, false);
     sim.run();
     return opened.toCompletableFuture().join().orThrow().handle();
   }
 
   /** The close would take the new open away, and the lock with it. */
   @Test
-  void nothingIsLockedBeforeTheMrcHasHeardOfTheClose() {
+  void lockWaitsUntilTheMrcHasTheEarlierClose() {
     long handle = open();
     cluster.losesCloses = true;
     var unused = fs.release(handle);
@@ -74,14 +74,17 @@ final class ReopenedFileLocksTest {
     CompletionStage<Result<Boolean>> locked =
         fs.locks()
             .lock(
-                SimCluster.INODE, new Lock(new LockOwner(0, 1, false), 1, true, 0, 9, 1), false, 1);
+                FakeSingleFileCluster.INODE,
+                new Lock(new LockOwner(0, 1, false), 1, true, 0, 9, 1),
+                false,
+                1);
     for (int second = 1; second < 5; second++) {
       sim.after(Duration.ofSeconds(second), fs::report);
     }
     sim.run();
 
     assertThat(locked).isCompletedWithValue(Result.ok(true));
-    assertThat(cluster.heard)
+    assertThat(cluster.received)
         .contains(VolumeCommand.CloseFiles.class)
         .endsWith(VolumeCommand.ClaimLocks.class);
   }

@@ -21,20 +21,20 @@ import org.junit.jupiter.api.Test;
 
 /** Two clients without delegations have one file open. */
 final class SharedFileTest {
-  private static final Duration MRC_WITHIN = Duration.ofSeconds(60);
+  private static final Duration MRC_TIMEOUT = Duration.ofSeconds(60);
 
   private final SimTimer sim = quick();
-  private boolean mrcIsAway;
+  private boolean isMrcOffline;
 
   /** Whether the MRC goes offline when it is asked to finish a truncate. */
-  private boolean mrcGoes;
+  private boolean mrcFailsOnTruncate;
 
-  private final SimCluster cluster =
-      new SimCluster(sim) {
+  private final FakeSingleFileCluster cluster =
+      new FakeSingleFileCluster(sim) {
         @Override
         public <T> CompletionStage<Result<T>> askVolume(
             PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
-          return mrcIsAway
+          return isMrcOffline
               ? ClusterPort.unreachable(Errno.EAGAIN, "the MRC is offline")
               : super.askVolume(partition, command);
         }
@@ -42,8 +42,8 @@ final class SharedFileTest {
         @Override
         public <T> CompletionStage<Result<T>> askFile(
             FileId file, Function<ActorRef<Result<T>>, FileCommand> command) {
-          mrcIsAway |= mrcGoes;
-          return mrcIsAway
+          isMrcOffline |= mrcFailsOnTruncate;
+          return isMrcOffline
               ? ClusterPort.unreachable(Errno.EAGAIN, "the MRC is offline")
               : super.askFile(file, command);
         }
@@ -57,22 +57,22 @@ final class SharedFileTest {
   /** Each answer comes before any time passes. */
   private static SimTimer quick() {
     SimTimer sim = new SimTimer(1);
-    sim.patience = Integer.MAX_VALUE;
+    sim.stepsPerTimeAdvance = Integer.MAX_VALUE;
     return sim;
   }
 
   private VolumeFileSystem client() {
-    Retry retry = new Retry(sim, MRC_WITHIN, Duration.ofMinutes(10));
+    Retry retry = new Retry(sim, MRC_TIMEOUT, Duration.ofMinutes(10));
     return cluster.client(retry, MetadataDurability.ALWAYS);
   }
 
-  private <T> Result<T> of(CompletionStage<Result<T>> stage) {
+  private <T> Result<T> await(CompletionStage<Result<T>> stage) {
     while (!stage.toCompletableFuture().isDone() && sim.step()) {}
     return stage.toCompletableFuture().getNow(Result.failed(Errno.ENOSYS, "not done"));
   }
 
   private long open(VolumeFileSystem fs) {
-    return of(fs.open(SimCluster.INODE, false)).orThrow().handle();
+    return await(fs.open(FakeSingleFileCluster.INODE, false)).orThrow().handle();
   }
 
   private static MemorySegment bytes(int length) {
@@ -82,33 +82,33 @@ final class SharedFileTest {
   }
 
   private long append(int length) {
-    return of(one.append(mine, bytes(length), false)).orThrow();
+    return await(one.append(mine, bytes(length), false)).orThrow();
   }
 
   private int read(long offset, int length) {
-    return of(one.read(mine, offset, MemorySegment.ofArray(new byte[length]))).orThrow();
+    return await(one.read(mine, offset, MemorySegment.ofArray(new byte[length]))).orThrow();
   }
 
   private void otherWrites(long offset, int length) {
-    of(other.write(theirs, offset, bytes(length), false)).orThrow();
-    of(other.fsync(theirs)).orThrow();
+    await(other.write(theirs, offset, bytes(length), false)).orThrow();
+    await(other.fsync(theirs)).orThrow();
   }
 
-  private void aWhilePasses() {
+  private void idleForMinutes() {
     sim.run();
-    sim.pass(Duration.ofMinutes(5));
-    cluster.osds.forEach(SimCluster.Osd::passivate);
+    sim.advance(Duration.ofMinutes(5));
+    cluster.osds.forEach(FakeSingleFileCluster.Osd::passivate);
   }
 
-  private long questions() {
-    return cluster.asked.stream().filter(VolumeCommand.Describe.class::isInstance).count();
+  private long describeCount() {
+    return cluster.requests.stream().filter(VolumeCommand.Describe.class::isInstance).count();
   }
 
   @Test
-  void anAppendFindsTheEndThatAnotherHasMovedFarAtOnce() {
+  void appendQuicklyFindsTheEndAfterAnotherClientsLargeWrite() {
     append(3);
     otherWrites(3, 1_000_000);
-    aWhilePasses();
+    idleForMinutes();
     long begun = sim.nanos();
 
     assertThat(append(3)).isEqualTo(1_000_003);
@@ -116,36 +116,36 @@ final class SharedFileTest {
   }
 
   @Test
-  void anAppendGoesBehindAHoleThatAnotherHasMade() {
+  void appendFollowsAnotherClientsHole() {
     append(3);
-    of(other.allocate(theirs, 0, 16_384, false, false)).orThrow();
-    of(other.fsync(theirs)).orThrow();
-    sim.pass(Duration.ofSeconds(2));
+    await(other.allocate(theirs, 0, 16_384, false, false)).orThrow();
+    await(other.fsync(theirs)).orThrow();
+    sim.advance(Duration.ofSeconds(2));
 
     assertThat(append(3)).isEqualTo(16_384);
   }
 
   @Test
-  void whoeverReadsOnSeesWhatAnotherHasAppended() {
+  void readerSeesAnotherClientsAppends() {
     assertThat(read(0, 100)).isZero();
     otherWrites(0, 60);
-    aWhilePasses();
+    idleForMinutes();
 
     assertThat(read(0, 100)).isEqualTo(60);
     otherWrites(60, 60);
-    sim.pass(Duration.ofSeconds(2));
+    sim.advance(Duration.ofSeconds(2));
 
     assertThat(read(60, 100)).isEqualTo(60);
-    assertThat(of(one.seek(mine, 100, false))).isEqualTo(Result.ok(100L));
+    assertThat(await(one.seek(mine, 100, false))).isEqualTo(Result.ok(100L));
   }
 
   @Test
-  void nothingIsReadBehindWhereAnotherHasCut() {
+  void readStopsAtAnotherClientsTruncate() {
     otherWrites(0, 10_000);
-    aWhilePasses();
+    idleForMinutes();
     assertThat(read(0, 10_000)).isEqualTo(10_000);
 
-    of(other.truncate(SimCluster.INODE, 5_000)).orThrow();
+    await(other.truncate(FakeSingleFileCluster.INODE, 5_000)).orThrow();
 
     assertThat(read(0, 10_000)).isEqualTo(5_000);
     assertThat(read(6_000, 100)).isZero();
@@ -154,30 +154,30 @@ final class SharedFileTest {
   @Test
   void theMrcIsAskedOnceASecondAtMost() {
     otherWrites(0, 60);
-    aWhilePasses();
-    long before = questions();
+    idleForMinutes();
+    long before = describeCount();
 
     for (int i = 0; i < 1_000; i++) {
       assertThat(read(0, 4096)).isEqualTo(60 + i);
       assertThat(append(1)).isEqualTo(60L + i);
-      sim.pass(Duration.ofMillis(10));
+      sim.advance(Duration.ofMillis(10));
     }
 
-    assertThat(questions() - before).isBetween(5L, 12L);
+    assertThat(describeCount() - before).isBetween(5L, 12L);
   }
 
   @Test
-  void nothingIsAppendedAtTheEnd() {
+  void emptyAppendReturnsTheFileSize() {
     append(100);
 
     assertThat(append(0)).isEqualTo(100);
   }
 
   @Test
-  void whatIsThereIsReadAndWrittenOnWithoutAnMrc() {
+  void readsAndAppendsContinueWithoutAnMrc() {
     append(100);
-    aWhilePasses();
-    mrcIsAway = true;
+    idleForMinutes();
+    isMrcOffline = true;
     long begun = sim.nanos();
 
     for (int i = 1; i < 10; i++) {
@@ -186,27 +186,27 @@ final class SharedFileTest {
     }
 
     assertThat(Duration.ofNanos(sim.nanos() - begun)).isLessThan(Duration.ofSeconds(2));
-    assertThat(of(one.read(mine, 1_000, bytes(1))))
+    assertThat(await(one.read(mine, 1_000, bytes(1))))
         .isInstanceOfSatisfying(
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EIO));
   }
 
   @Test
-  void whoWaitsForACutWaitsForDisksButNotForAnMrcThatIsAway() {
+  void writeBlockedByATruncateTimesOutIfTheMrcIsOffline() {
     otherWrites(0, 100);
-    cluster.cutsHeld = true;
+    cluster.holdsTruncates = true;
     var unused = cluster.truncate(50);
     sim.run();
-    of(one.getAttributes(SimCluster.INODE)).orThrow();
-    mrcGoes = true;
+    await(one.getAttributes(FakeSingleFileCluster.INODE)).orThrow();
+    mrcFailsOnTruncate = true;
     long begun = sim.nanos();
 
-    Result<Integer> written = of(one.write(mine, 60, bytes(10), false));
+    Result<Integer> written = await(one.write(mine, 60, bytes(10), false));
 
     assertThat(written)
         .isInstanceOfSatisfying(
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EIO));
     assertThat(Duration.ofNanos(sim.nanos() - begun))
-        .isBetween(MRC_WITHIN.dividedBy(2), MRC_WITHIN.multipliedBy(2));
+        .isBetween(MRC_TIMEOUT.dividedBy(2), MRC_TIMEOUT.multipliedBy(2));
   }
 }

@@ -24,7 +24,7 @@ public final class SimTimer extends Clock implements Timer {
   private long nanos;
 
   /** In one of this many steps, time advances although an event is ready. */
-  int patience = 20;
+  int stepsPerTimeAdvance = 20;
 
   private record Due(long nanos, long number, Runnable action) implements Comparable<Due> {
     @Override
@@ -54,13 +54,13 @@ public final class SimTimer extends Clock implements Timer {
     return nanos;
   }
 
-  public void pass(Duration time) {
+  public void advance(Duration time) {
     nanos += time.toNanos();
   }
 
   /** Runs one event; returns false if none is left. */
   public boolean step() {
-    if (!ready.isEmpty() && (timers.isEmpty() || random.nextInt(patience) > 0)) {
+    if (!ready.isEmpty() && (timers.isEmpty() || random.nextInt(stepsPerTimeAdvance) > 0)) {
       ready.remove(random.nextInt(ready.size())).run();
       return true;
     }

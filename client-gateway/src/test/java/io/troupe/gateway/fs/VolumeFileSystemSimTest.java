@@ -10,11 +10,11 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
-import io.troupe.gateway.io.BoundedIo;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.io.ThrottledObjectIo;
 import io.troupe.gateway.ports.Mrc;
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,14 +39,14 @@ final class VolumeFileSystemSimTest {
 
   private static final class Run {
     final SimTimer sim;
-    final SimCluster cluster;
+    final FakeSingleFileCluster cluster;
     final VolumeFileSystem fs;
-    final History history = new History();
+    final SingleClientFileModel singleClientFileModel = new SingleClientFileModel();
     final List<Long> handles = new ArrayList<>();
     boolean truncates;
     boolean restarts;
-    boolean failsNever;
-    int flushesWell;
+    boolean mustNotFail;
+    int successfulFlushes;
     final List<Throwable> failures = new ArrayList<>();
 
     Run(long seed) {
@@ -59,7 +59,7 @@ final class VolumeFileSystemSimTest {
 
     Run(long seed, MetadataDurability durability, Duration withMrc, Duration withOsds) {
       sim = new SimTimer(seed);
-      cluster = new SimCluster(sim);
+      cluster = new FakeSingleFileCluster(sim);
       cluster.durability = durability;
       Retry retry = new Retry(sim, withOsds, withOsds.multipliedBy(20));
       fs =
@@ -67,7 +67,7 @@ final class VolumeFileSystemSimTest {
               new VolumeId(new UUID(0, 1)),
               cluster,
               new Mrc(cluster, new Retry(sim, withMrc), durability),
-              new StripedIo(new BoundedIo(cluster, retry)),
+              new StripedIo(new ThrottledObjectIo(cluster, retry)),
               retry,
               SESSION,
               sim);
@@ -77,51 +77,51 @@ final class VolumeFileSystemSimTest {
 
     private void open() {
       CompletableFuture<Result<OpenedFile>> opened =
-          fs.open(SimCluster.INODE, false).toCompletableFuture();
+          fs.open(FakeSingleFileCluster.INODE, false).toCompletableFuture();
       sim.run();
       handles.add(opened.join().orThrow().handle());
     }
 
     /** Issues writes one after the other, with an occasional truncate. */
     void writer(int handle) {
-      if (history.count() >= CHANGES) {
+      if (singleClientFileModel.count() >= CHANGES) {
         return;
       }
       if (truncates && sim.random.nextInt(6) == 0) {
         truncate(handle);
         return;
       }
-      int from = sim.random.nextInt(History.UNITS - 1);
-      int to = Math.min(History.UNITS, from + 1 + sim.random.nextInt(30));
-      History.Change c = history.write(from, to);
-      byte[] bytes = new byte[(to - from) * History.UNIT];
+      int from = sim.random.nextInt(SingleClientFileModel.UNITS - 1);
+      int to = Math.min(SingleClientFileModel.UNITS, from + 1 + sim.random.nextInt(30));
+      SingleClientFileModel.Change c = singleClientFileModel.write(from, to);
+      byte[] bytes = new byte[(to - from) * SingleClientFileModel.UNIT];
       Arrays.fill(bytes, c.value);
-      noting(
+      recordFailures(
           fs.write(
                   handles.get(handle),
-                  (long) from * History.UNIT,
+                  (long) from * SingleClientFileModel.UNIT,
                   MemorySegment.ofArray(bytes),
                   false)
               .thenAccept(
                   r -> {
                     assertExpected(r);
-                    history.ended(c, r instanceof Result.Ok<Integer>);
+                    singleClientFileModel.ended(c, r instanceof Result.Ok<Integer>);
                     sim.soon(() -> writer(handle));
                   }));
     }
 
     private void truncate(int handle) {
-      int to = sim.random.nextInt(History.UNITS);
-      History.Change c = history.truncate(to);
-      long bytes = (long) to * History.UNIT;
-      noting(
+      int to = sim.random.nextInt(SingleClientFileModel.UNITS);
+      SingleClientFileModel.Change c = singleClientFileModel.truncate(to);
+      long bytes = (long) to * SingleClientFileModel.UNIT;
+      recordFailures(
           (sim.random.nextBoolean()
-                  ? fs.truncate(SimCluster.INODE, bytes)
+                  ? fs.truncate(FakeSingleFileCluster.INODE, bytes)
                   : cluster.truncate(bytes))
               .thenAccept(
                   r -> {
                     if (r instanceof Result.Ok<?>) {
-                      history.ended(c, true);
+                      singleClientFileModel.ended(c, true);
                     } // a failed truncate may still be completed by the next open
                     sim.soon(() -> writer(handle));
                   }));
@@ -133,37 +133,37 @@ final class VolumeFileSystemSimTest {
 
     /** Opens and closes the file repeatedly. */
     void closer() {
-      if (history.count() >= CHANGES) {
+      if (singleClientFileModel.count() >= CHANGES) {
         return;
       }
-      noting(
-          fs.open(SimCluster.INODE, false)
+      recordFailures(
+          fs.open(FakeSingleFileCluster.INODE, false)
               .thenCompose(opened -> fs.release(opened.orThrow().handle()))
               .thenAccept(closed -> sim.soon(this::closer)));
     }
 
     void flusher() {
-      long begun = history.tick();
-      noting(
+      long begun = singleClientFileModel.tick();
+      recordFailures(
           durably(handles.getFirst())
               .thenAccept(
                   r -> {
                     assertExpected(r);
                     if (r instanceof Result.Ok<?>) {
-                      flushesWell++;
-                      history.check(cluster, begun);
+                      successfulFlushes++;
+                      singleClientFileModel.check(cluster, begun);
                     } else if (restarts) {
-                      history.lostUntilNow();
+                      singleClientFileModel.lostUntilNow();
                     }
-                    if (history.count() < CHANGES) {
+                    if (singleClientFileModel.count() < CHANGES) {
                       sim.soon(this::flusher);
                     }
                   }));
     }
 
     /** Issues stats, and occasional ticks and crashes. */
-    void others() {
-      if (history.count() >= CHANGES) {
+    void backgroundActivity() {
+      if (singleClientFileModel.count() >= CHANGES) {
         return;
       }
       if (sim.random.nextInt(4) == 0) {
@@ -175,21 +175,23 @@ final class VolumeFileSystemSimTest {
       if (restarts && sim.random.nextInt(8) == 0) {
         cluster.losePower();
       }
-      noting(fs.getAttributes(SimCluster.INODE).thenAccept(a -> sim.soon(this::others)));
+      recordFailures(
+          fs.getAttributes(FakeSingleFileCluster.INODE)
+              .thenAccept(a -> sim.soon(this::backgroundActivity)));
     }
 
     void run() {
       sim.soon(() -> writer(0));
       sim.soon(() -> writer(1));
       sim.soon(this::flusher);
-      sim.soon(this::others);
+      sim.soon(this::backgroundActivity);
       // A task whose stage failed stops, and the others would wait for it forever.
       while (failures.isEmpty() && sim.step()) {}
       assertThat(failures).isEmpty();
     }
 
     /** Records the exceptions of a stage that is not awaited. */
-    private void noting(CompletionStage<?> stage) {
+    private void recordFailures(CompletionStage<?> stage) {
       var unused =
           stage.exceptionally(
               e -> {
@@ -200,13 +202,13 @@ final class VolumeFileSystemSimTest {
 
     /** Releases the handles while messages may still be lost, and then stops the faults. */
     void end() {
-      handles.forEach(h -> noting(fs.release(h)));
+      handles.forEach(h -> recordFailures(fs.release(h)));
       fs.close();
       sim.run();
       cluster.lossPercent = 0;
       cluster.busyPercent = 0;
       for (int i = 0; i < 3 && !fs.isDone(); i++) {
-        sim.pass(Duration.ofSeconds(1));
+        sim.advance(Duration.ofSeconds(1));
         fs.report();
         sim.run();
       }
@@ -216,7 +218,7 @@ final class VolumeFileSystemSimTest {
 
     private void assertExpected(Result<?> r) {
       if (r instanceof Result.Failed<?> f) {
-        assertThat(failsNever).as(f.detail()).isFalse();
+        assertThat(mustNotFail).as(f.detail()).isFalse();
         assertThat(f.errno()).as(f.detail()).isEqualTo(Errno.EIO);
       }
     }
@@ -224,7 +226,7 @@ final class VolumeFileSystemSimTest {
 
   @Test
   void flushesAreDurableWhateverGetsLost() {
-    Seeds.each(
+    SeededSimulationRunner.each(
         400,
         seed -> {
           Run run = new Run(seed);
@@ -234,13 +236,13 @@ final class VolumeFileSystemSimTest {
           run.run();
           run.end();
 
-          run.history.check(run.cluster, Long.MAX_VALUE);
+          run.singleClientFileModel.check(run.cluster, Long.MAX_VALUE);
         });
   }
 
   @Test
-  void truncatesAndWritesHappenOneAfterTheOther() {
-    Seeds.each(
+  void truncatesAndWritesAreSerialized() {
+    SeededSimulationRunner.each(
         400,
         seed -> {
           Run run = new Run(seed);
@@ -250,13 +252,13 @@ final class VolumeFileSystemSimTest {
           run.run();
           run.end();
 
-          run.history.check(run.cluster, Long.MAX_VALUE);
+          run.singleClientFileModel.check(run.cluster, Long.MAX_VALUE);
         });
   }
 
   @Test
   void aFlushThatSucceedsHasLostNothingToARestart() {
-    Seeds.each(
+    SeededSimulationRunner.each(
         400,
         seed -> {
           Run run = new Run(seed);
@@ -268,8 +270,8 @@ final class VolumeFileSystemSimTest {
   }
 
   @Test
-  void anFsyncMakesDurableWhatClosesHaveLeftToDisks() {
-    Seeds.each(
+  void fsyncCoversThePendingSyncsOfCloses() {
+    SeededSimulationRunner.each(
         1_000,
         seed -> {
           Run run = new Run(seed, MetadataDurability.INTERVAL);
@@ -279,40 +281,40 @@ final class VolumeFileSystemSimTest {
           run.run();
 
           if (!run.restarts) {
-            assertThat(run.flushesWell).isPositive();
+            assertThat(run.successfulFlushes).isPositive();
           }
           run.end();
         });
   }
 
   @Test
-  void disksThatStandStillMakeEverythingSlowAndNothingFail() {
-    Seeds.each(
+  void stalledDisksDelayCallsButFailNone() {
+    SeededSimulationRunner.each(
         200,
         seed -> {
           MetadataDurability durability =
               seed % 2 == 0 ? MetadataDurability.ALWAYS : MetadataDurability.INTERVAL;
           Run run = new Run(seed, durability, Duration.ofSeconds(60), Duration.ofSeconds(30));
-          run.failsNever = true;
+          run.mustNotFail = true;
           run.truncates = seed % 3 == 0;
           run.sim.after(
               Duration.ofMillis(run.sim.random.nextInt(20)),
-              () -> run.cluster.standStill(Duration.ofSeconds(40)));
+              () -> run.cluster.stallDisks(Duration.ofSeconds(40)));
 
           run.run();
 
           assertThat(run.sim.nanos()).isGreaterThan(Duration.ofSeconds(40).toNanos());
-          assertThat(run.flushesWell).isPositive();
+          assertThat(run.successfulFlushes).isPositive();
           run.end();
           if (durability == MetadataDurability.ALWAYS) {
-            run.history.check(run.cluster, Long.MAX_VALUE);
+            run.singleClientFileModel.check(run.cluster, Long.MAX_VALUE);
           }
         });
   }
 
   @Test
   void aFileThatIsRenamedAndUnlinkedIsWrittenAsBefore() {
-    Seeds.each(
+    SeededSimulationRunner.each(
         100,
         seed -> {
           Run run = new Run(seed);
@@ -322,20 +324,20 @@ final class VolumeFileSystemSimTest {
           run.run();
 
           assertThat(run.cluster.unlinked).isTrue();
-          assertThat(run.flushesWell).isPositive();
-          run.history.check(run.cluster, 0);
+          assertThat(run.successfulFlushes).isPositive();
+          run.singleClientFileModel.check(run.cluster, 0);
           run.end();
           assertThat(run.cluster.deleted).isTrue();
         });
   }
 
   /** Applications that open, close and reopen the file while the MRC restarts occasionally. */
-  private static final class Openers {
+  private static final class OpenCloseWorkload {
     final Run run;
     final List<Long> open = new ArrayList<>();
     int left = 60;
 
-    Openers(Run run) {
+    OpenCloseWorkload(Run run) {
       this.run = run;
       open.addAll(run.handles);
     }
@@ -353,9 +355,9 @@ final class VolumeFileSystemSimTest {
       }
       // The last handle is never closed, so the file stays open.
       if (what < 5 || open.size() == 1) {
-        run.noting(
+        run.recordFailures(
             run.fs
-                .open(SimCluster.INODE, false)
+                .open(FakeSingleFileCluster.INODE, false)
                 .thenAccept(
                     r -> {
                       if (r instanceof Result.Ok<OpenedFile>(OpenedFile o)) {
@@ -364,7 +366,8 @@ final class VolumeFileSystemSimTest {
                       run.sim.soon(this::next);
                     }));
       } else {
-        run.noting(run.fs.release(open.removeLast()).thenAccept(r -> run.sim.soon(this::next)));
+        run.recordFailures(
+            run.fs.release(open.removeLast()).thenAccept(r -> run.sim.soon(this::next)));
       }
     }
 
@@ -377,40 +380,41 @@ final class VolumeFileSystemSimTest {
     }
   }
 
-  private static Openers openers(long seed, int lossPercent) {
+  private static OpenCloseWorkload openers(long seed, int lossPercent) {
     Run run = new Run(seed);
-    Openers openers = new Openers(run);
+    OpenCloseWorkload openCloseWorkload = new OpenCloseWorkload(run);
     run.cluster.lossPercent = lossPercent;
-    openers.next();
-    openers.next();
-    openers.next();
+    openCloseWorkload.next();
+    openCloseWorkload.next();
+    openCloseWorkload.next();
     run.sim.run();
     run.cluster.lossPercent = 0;
-    openers.settle();
+    openCloseWorkload.settle();
     assertThat(run.failures).isEmpty();
-    return openers;
+    return openCloseWorkload;
   }
 
   @Test
-  void aVolumeThatBeginsAnewComesToCountWhatIsOpen() {
-    Seeds.each(
+  void restartedVolumeRecoversTheOpenCount() {
+    SeededSimulationRunner.each(
         1_000,
         seed -> {
-          Openers openers = openers(seed, 0);
+          OpenCloseWorkload openCloseWorkload = openers(seed, 0);
 
-          assertThat(openers.run.cluster.opens).isEqualTo(openers.open.size());
+          assertThat(openCloseWorkload.run.cluster.opens).isEqualTo(openCloseWorkload.open.size());
         });
   }
 
   /** Lost messages may leave the count too high until the session ends, but never too low. */
   @Test
   void noOpenIsForgottenWhateverGetsLost() {
-    Seeds.each(
+    SeededSimulationRunner.each(
         1_000,
         seed -> {
-          Openers openers = openers(seed, 3);
+          OpenCloseWorkload openCloseWorkload = openers(seed, 3);
 
-          assertThat(openers.run.cluster.opens).isGreaterThanOrEqualTo(openers.open.size());
+          assertThat(openCloseWorkload.run.cluster.opens)
+              .isGreaterThanOrEqualTo(openCloseWorkload.open.size());
         });
   }
 }

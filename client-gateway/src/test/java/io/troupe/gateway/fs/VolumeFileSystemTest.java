@@ -18,8 +18,8 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.Retry;
-import io.troupe.gateway.opens.Handles;
-import io.troupe.testkit.Loggers;
+import io.troupe.gateway.opens.OpenFileTable;
+import io.troupe.testkit.LogbackLoggers;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Arrays;
@@ -36,7 +36,7 @@ final class VolumeFileSystemTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final SimTimer sim = new SimTimer(1);
-  private final SimCluster cluster = new SimCluster(sim);
+  private final FakeSingleFileCluster cluster = new FakeSingleFileCluster(sim);
   private final Retry retry = new Retry(sim, TIMEOUT);
   private final VolumeFileSystem fs = fileSystem(MetadataDurability.ALWAYS);
 
@@ -44,19 +44,19 @@ final class VolumeFileSystemTest {
     return cluster.client(retry, durability);
   }
 
-  private <T> Result<T> of(CompletionStage<Result<T>> stage) {
+  private <T> Result<T> await(CompletionStage<Result<T>> stage) {
     sim.run();
     return stage.toCompletableFuture().getNow(Result.failed(Errno.ENOSYS, "not done"));
   }
 
   private long open() {
-    return of(fs.open(SimCluster.INODE, false)).orThrow().handle();
+    return await(fs.open(FakeSingleFileCluster.INODE, false)).orThrow().handle();
   }
 
   private Result<Integer> write(long handle, int offset, int length) {
     byte[] bytes = new byte[length];
     Arrays.fill(bytes, (byte) 7);
-    return of(fs.write(handle, offset, MemorySegment.ofArray(bytes), false));
+    return await(fs.write(handle, offset, MemorySegment.ofArray(bytes), false));
   }
 
   private static void assertFails(Result<?> r, Errno errno) {
@@ -65,50 +65,50 @@ final class VolumeFileSystemTest {
   }
 
   private long sizeSeen() {
-    return of(fs.getAttributes(SimCluster.INODE)).orThrow().sizeBytes();
+    return await(fs.getAttributes(FakeSingleFileCluster.INODE)).orThrow().sizeBytes();
   }
 
   @Test
   void aLookupThatACloseOvertakesShowsTheWrittenSizeAndTime() {
     long handle = open();
     write(handle, 0, 5000);
-    FileTime written = of(fs.getAttributes(SimCluster.INODE)).orThrow().mtime();
+    FileTime written = await(fs.getAttributes(FakeSingleFileCluster.INODE)).orThrow().mtime();
     cluster.lookupsHeld = new CompletableFuture<>();
     CompletionStage<Result<Attributes>> found = fs.lookup(FileId.ROOT_INODE, Name.of("file"));
     sim.run();
 
-    of(fs.release(handle)).orThrow();
+    await(fs.release(handle)).orThrow();
     cluster.lookupsHeld.complete(Done.DONE);
 
-    assertThat(of(found).orThrow().sizeBytes()).isEqualTo(5000);
-    assertThat(of(found).orThrow().mtime()).isEqualTo(written);
+    assertThat(await(found).orThrow().sizeBytes()).isEqualTo(5000);
+    assertThat(await(found).orThrow().mtime()).isEqualTo(written);
   }
 
   @Test
-  void writesThatWereGivenUpFailTheNextFsync() {
+  void abandonedWritesFailTheNextFsync() {
     long handle = open();
     write(handle, 0, 5000);
     cluster.osds.get(0).broken = true;
-    assertFails(of(fs.release(handle)), Errno.EIO);
-    sim.pass(Handles.KEPT_UNFLUSHED.plusSeconds(1));
+    assertFails(await(fs.release(handle)), Errno.EIO);
+    sim.advance(OpenFileTable.UNFLUSHED_RETENTION.plusSeconds(1));
     tick();
     cluster.osds.get(0).broken = false;
 
     long later = open();
 
-    assertFails(of(fs.fsync(later)), Errno.EIO);
-    of(fs.fsync(later)).orThrow();
+    assertFails(await(fs.fsync(later)), Errno.EIO);
+    await(fs.fsync(later)).orThrow();
   }
 
   @Test
-  void whatARefusedReleaseLeavesBehindIsFlushedLater() {
+  void failedReleaseIsFlushedLater() {
     long handle = open();
     write(handle, 0, 5000);
     cluster.osds.get(0).broken = true;
 
-    assertFails(of(fs.release(handle)), Errno.EIO);
+    assertFails(await(fs.release(handle)), Errno.EIO);
     assertThat(sizeSeen()).isEqualTo(5000);
-    assertFails(of(fs.flush(handle)), Errno.EBADF);
+    assertFails(await(fs.flush(handle)), Errno.EBADF);
 
     cluster.osds.get(0).broken = false;
     fs.report();
@@ -122,16 +122,16 @@ final class VolumeFileSystemTest {
   /** Otherwise a power loss could destroy both files. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void whatReplacesAnotherFileIsOnTheDiskBefore(boolean closed) {
+  void fileIsSyncedBeforeItReplacesAnother(boolean closed) {
     VolumeFileSystem later = fileSystem(MetadataDurability.INTERVAL);
-    long handle = of(later.open(SimCluster.INODE, false)).orThrow().handle();
-    of(later.write(handle, 0, MemorySegment.ofArray(new byte[] {7}), false)).orThrow();
+    long handle = await(later.open(FakeSingleFileCluster.INODE, false)).orThrow().handle();
+    await(later.write(handle, 0, MemorySegment.ofArray(new byte[] {7}), false)).orThrow();
     if (closed) {
-      of(later.release(handle)).orThrow();
+      await(later.release(handle)).orThrow();
     }
     assertThat(cluster.durableAt(0)).isZero();
 
-    of(replace(later)).orThrow();
+    await(replace(later)).orThrow();
 
     assertThat(cluster.renamedWhenDurable).isTrue();
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 7);
@@ -140,21 +140,21 @@ final class VolumeFileSystemTest {
   /** Otherwise both the old and the new data would be gone. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void whatAnOsdHasLostReplacesNothing(boolean known) {
+  void fileWithLostWritesDoesNotReplaceAnother(boolean known) {
     VolumeFileSystem later = fileSystem(MetadataDurability.INTERVAL);
-    long handle = of(later.open(SimCluster.INODE, false)).orThrow().handle();
-    of(later.write(handle, 0, MemorySegment.ofArray(new byte[] {7}), false)).orThrow();
-    of(later.release(handle)).orThrow();
+    long handle = await(later.open(FakeSingleFileCluster.INODE, false)).orThrow().handle();
+    await(later.write(handle, 0, MemorySegment.ofArray(new byte[] {7}), false)).orThrow();
+    await(later.release(handle)).orThrow();
     cluster.osds.getFirst().restart();
     if (known) {
       later.report();
       sim.run();
     }
 
-    assertFails(of(replace(later)), Errno.EIO);
-    assertThat(cluster.asked).noneMatch(VolumeCommand.Rename.class::isInstance);
+    assertFails(await(replace(later)), Errno.EIO);
+    assertThat(cluster.requests).noneMatch(VolumeCommand.Rename.class::isInstance);
 
-    of(replace(later)).orThrow(); // after the error, the caller may still choose to rename
+    await(replace(later)).orThrow(); // after the error, the caller may still choose to rename
   }
 
   private static CompletionStage<Result<Done>> replace(VolumeFileSystem in) {
@@ -164,12 +164,13 @@ final class VolumeFileSystemTest {
   @Test
   void aRenameWaitsForAnMrcNoLongerThanOtherCalls() {
     VolumeFileSystem later = fileSystem(MetadataDurability.INTERVAL);
-    of(later.open(SimCluster.INODE, false)).orThrow();
-    cluster.standStill(TIMEOUT.multipliedBy(10));
+    await(later.open(FakeSingleFileCluster.INODE, false)).orThrow();
+    cluster.stallDisks(TIMEOUT.multipliedBy(10));
     long begun = sim.nanos();
     AtomicLong ended = new AtomicLong();
 
-    assertFails(of(replace(later).whenComplete((r, failure) -> ended.set(sim.nanos()))), Errno.EIO);
+    assertFails(
+        await(replace(later).whenComplete((r, failure) -> ended.set(sim.nanos()))), Errno.EIO);
 
     assertThat(Duration.ofNanos(ended.get() - begun)).isLessThan(TIMEOUT.multipliedBy(2));
   }
@@ -179,72 +180,72 @@ final class VolumeFileSystemTest {
     long handle = open();
     write(handle, 0, 100);
 
-    of(fs.allocate(handle, 50, 10, false, false)).orThrow();
-    of(fs.allocate(handle, 50, 9_000, true, false)).orThrow();
+    await(fs.allocate(handle, 50, 10, false, false)).orThrow();
+    await(fs.allocate(handle, 50, 9_000, true, false)).orThrow();
     assertThat(sizeSeen()).isEqualTo(100);
-    of(fs.allocate(handle, 50, 9_000, false, false)).orThrow();
+    await(fs.allocate(handle, 50, 9_000, false, false)).orThrow();
     assertThat(sizeSeen()).isEqualTo(9_050);
-    assertFails(of(fs.allocate(handle, 1, Long.MAX_VALUE - 1, false, false)), Errno.EFBIG);
+    assertFails(await(fs.allocate(handle, 1, Long.MAX_VALUE - 1, false, false)), Errno.EFBIG);
 
-    of(fs.flush(handle)).orThrow();
+    await(fs.flush(handle)).orThrow();
     assertThat(cluster.size).isEqualTo(9_050);
-    assertThat(cluster.at(99)).isEqualTo((byte) 7);
-    assertThat(cluster.at(100)).isZero();
+    assertThat(cluster.byteAt(99)).isEqualTo((byte) 7);
+    assertThat(cluster.byteAt(100)).isZero();
   }
 
   @Test
-  void aHoleHasZerosAndMakesNoFileLonger() {
+  void punchZeroesTheRangeWithoutExtendingTheFile() {
     long handle = open();
     write(handle, 0, 50_000);
 
-    of(fs.punch(handle, 100, 40_000, false)).orThrow();
-    of(fs.punch(handle, 49_000, 1L << 50, false)).orThrow();
+    await(fs.punch(handle, 100, 40_000, false)).orThrow();
+    await(fs.punch(handle, 49_000, 1L << 50, false)).orThrow();
 
     assertThat(sizeSeen()).isEqualTo(50_000);
-    of(fs.flush(handle)).orThrow();
+    await(fs.flush(handle)).orThrow();
     assertThat(cluster.size).isEqualTo(50_000);
-    assertThat(cluster.at(99)).isEqualTo((byte) 7);
-    assertThat(cluster.at(100)).isZero();
-    assertThat(cluster.at(40_099)).isZero();
-    assertThat(cluster.at(40_100)).isEqualTo((byte) 7);
-    assertThat(cluster.at(48_999)).isEqualTo((byte) 7);
-    assertThat(cluster.at(49_999)).isZero();
-    assertFails(of(fs.punch(handle, 0, 0, false)), Errno.EINVAL);
-    assertFails(of(fs.punch(handle, 5, Long.MAX_VALUE, false)), Errno.EINVAL);
+    assertThat(cluster.byteAt(99)).isEqualTo((byte) 7);
+    assertThat(cluster.byteAt(100)).isZero();
+    assertThat(cluster.byteAt(40_099)).isZero();
+    assertThat(cluster.byteAt(40_100)).isEqualTo((byte) 7);
+    assertThat(cluster.byteAt(48_999)).isEqualTo((byte) 7);
+    assertThat(cluster.byteAt(49_999)).isZero();
+    assertFails(await(fs.punch(handle, 0, 0, false)), Errno.EINVAL);
+    assertFails(await(fs.punch(handle, 5, Long.MAX_VALUE, false)), Errno.EINVAL);
   }
 
   @Test
-  void aFileThatAnotherHasCutGrowsByAllocation() {
+  void allocateExtendsAFileThatAnotherClientTruncated() {
     cluster.size = 100_000;
     long handle = open();
     cluster.isShared = true;
     var unused = cluster.truncate(0);
     sim.run();
 
-    of(fs.allocate(handle, 0, 9_000, false, false)).orThrow();
-    of(fs.fsync(handle)).orThrow();
+    await(fs.allocate(handle, 0, 9_000, false, false)).orThrow();
+    await(fs.fsync(handle)).orThrow();
 
     assertThat(cluster.size).isEqualTo(9_000);
   }
 
   @Test
-  void whoOpensWhileTheWriterClosesReadsWhatItWrote() {
+  void openThatRacesWithACloseSeesTheWrites() {
     long writer = open();
     write(writer, 0, 100);
     CompletableFuture<Done> late = new CompletableFuture<>();
     cluster.opensAndSetsHeld = late;
-    CompletionStage<Result<OpenedFile>> opening = fs.open(SimCluster.INODE, false);
+    CompletionStage<Result<OpenedFile>> opening = fs.open(FakeSingleFileCluster.INODE, false);
     sim.run(); // the MRC has replied without the written size
 
-    of(fs.release(writer)).orThrow();
+    await(fs.release(writer)).orThrow();
     late.complete(Done.DONE);
 
-    OpenedFile opened = of(opening).orThrow();
+    OpenedFile opened = await(opening).orThrow();
     assertThat(opened.attributes().sizeBytes()).isEqualTo(100);
     byte[] read = new byte[200];
-    assertThat(of(fs.read(opened.handle(), 0, MemorySegment.ofArray(read))))
+    assertThat(await(fs.read(opened.handle(), 0, MemorySegment.ofArray(read))))
         .isEqualTo(Result.ok(100));
-    of(fs.release(opened.handle())).orThrow();
+    await(fs.release(opened.handle())).orThrow();
     fs.report();
     fs.close();
     sim.run();
@@ -252,42 +253,42 @@ final class VolumeFileSystemTest {
   }
 
   @Test
-  void aWriteBehindTheLongestFileFailsAtOnceAndSpoilsNoOther() {
+  void writeBeyondTheMaximumSizeFailsWithoutAffectingOthers() {
     long handle = open();
     byte[] two = {1, 2};
 
     assertFails(
-        of(fs.write(handle, Attributes.MAX_SIZE_BYTES - 1, MemorySegment.ofArray(two), false)),
+        await(fs.write(handle, Attributes.MAX_SIZE_BYTES - 1, MemorySegment.ofArray(two), false)),
         Errno.EFBIG);
 
     write(handle, 0, 100);
-    of(fs.fsync(handle)).orThrow();
+    await(fs.fsync(handle)).orThrow();
     assertThat(cluster.size).isEqualTo(100);
   }
 
   @Test
-  void aWriteBehindTimesThatAreBeingSetMovesThemOn() {
+  void writeDuringSetattrAdvancesTheMtime() {
     long handle = open();
     FileTime old = new FileTime(5, 0);
     CompletableFuture<Done> late = new CompletableFuture<>();
     cluster.opensAndSetsHeld = late;
     CompletionStage<Result<Attributes>> set =
-        fs.setAttributes(SimCluster.INODE, AttributeChange.NONE.withMtime(old));
+        fs.setAttributes(FakeSingleFileCluster.INODE, AttributeChange.NONE.withMtime(old));
     write(handle, 0, 10).orThrow();
     late.complete(Done.DONE);
-    of(set).orThrow();
+    await(set).orThrow();
 
-    of(fs.fsync(handle)).orThrow();
+    await(fs.fsync(handle)).orThrow();
 
-    assertThat(cluster.asked.getLast())
+    assertThat(cluster.requests.getLast())
         .isInstanceOfSatisfying(
             VolumeCommand.Durable.class,
             d -> assertThat(((VolumeCommand.ReportSize) d.change()).mtime()).isGreaterThan(old));
   }
 
   @Test
-  void whatCannotBeFlushedForMinutesIsGivenUpAloud() {
-    Logger logger = Loggers.of(Handles.class);
+  void unflushableFileIsAbandonedAndLogged() {
+    Logger logger = LogbackLoggers.of(OpenFileTable.class);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.addAppender(log);
@@ -295,13 +296,13 @@ final class VolumeFileSystemTest {
       long handle = open();
       write(handle, 0, 5000);
       cluster.osds.get(0).broken = true;
-      assertFails(of(fs.release(handle)), Errno.EIO);
+      assertFails(await(fs.release(handle)), Errno.EIO);
       fs.close();
 
       fs.report();
       sim.run();
       assertThat(fs.isDone()).isFalse();
-      sim.pass(Handles.KEPT_UNFLUSHED.plusSeconds(1));
+      sim.advance(OpenFileTable.UNFLUSHED_RETENTION.plusSeconds(1));
       fs.report();
       sim.run();
 
@@ -315,15 +316,15 @@ final class VolumeFileSystemTest {
   }
 
   @Test
-  void aFileOpenedAgainTakesOverWhatWasNotFlushed() {
+  void reopenedFileInheritsUnflushedWrites() {
     long handle = open();
     write(handle, 0, 5000);
     cluster.osds.get(0).broken = true;
-    of(fs.release(handle));
+    await(fs.release(handle));
     cluster.osds.get(0).broken = false;
 
     long again = open();
-    of(fs.flush(again));
+    await(fs.flush(again));
 
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 7);
     assertThat(cluster.size).isEqualTo(5000);
@@ -331,16 +332,16 @@ final class VolumeFileSystemTest {
 
   /** A sparse copy then reads the range, and waits for the OSD like any read. */
   @Test
-  void whileAnOsdIsAwayNothingPassesForAHole() {
+  void seekReportsNoHolesWhileAnOsdIsUnreachable() {
     long handle = open();
     write(handle, 5 * 4096, 100).orThrow();
-    assertThat(of(fs.seek(handle, 0, false))).isEqualTo(Result.ok(5L * 4096));
-    assertThat(of(fs.seek(handle, 0, true))).isEqualTo(Result.ok(0L));
+    assertThat(await(fs.seek(handle, 0, false))).isEqualTo(Result.ok(5L * 4096));
+    assertThat(await(fs.seek(handle, 0, true))).isEqualTo(Result.ok(0L));
 
     cluster.osds.get(1).broken = true;
 
-    assertThat(of(fs.seek(handle, 0, false))).isEqualTo(Result.ok(0L));
-    assertThat(of(fs.seek(handle, 0, true))).isEqualTo(Result.ok(5L * 4096 + 100));
+    assertThat(await(fs.seek(handle, 0, false))).isEqualTo(Result.ok(0L));
+    assertThat(await(fs.seek(handle, 0, true))).isEqualTo(Result.ok(5L * 4096 + 100));
   }
 
   @Test
@@ -350,31 +351,31 @@ final class VolumeFileSystemTest {
 
     assertFails(write(handle, 0, 3 * 4096), Errno.EIO);
     assertThat(sizeSeen()).isZero();
-    assertFails(of(fs.flush(handle)), Errno.EIO);
+    assertFails(await(fs.flush(handle)), Errno.EIO);
 
     cluster.osds.get(1).broken = false;
-    of(fs.flush(handle)).orThrow();
+    await(fs.flush(handle)).orThrow();
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 7);
     assertThat(cluster.durableAt(2 * 4096)).isEqualTo((byte) 7);
     assertThat(cluster.size).isZero();
   }
 
   @Test
-  void whatTheMrcHasNotHeardOfIsNotCutByATruncateBehindIt() {
+  void truncateKeepsUnreportedWritesBelowTheNewSize() {
     long handle = open();
     write(handle, 0, 5000);
 
-    of(fs.truncate(SimCluster.INODE, 3000)).orThrow();
+    await(fs.truncate(FakeSingleFileCluster.INODE, 3000)).orThrow();
 
-    of(fs.flush(handle)).orThrow();
+    await(fs.flush(handle)).orThrow();
     assertThat(cluster.durableAt(2999)).isEqualTo((byte) 7);
     assertThat(cluster.size).isEqualTo(3000);
   }
 
   @Test
-  void aWriteWaitsForACutThatOsdsMayNotHaveMade() {
+  void writeWaitsForAPendingTruncate() {
     long handle = open();
-    cluster.cutsHeld = true;
+    cluster.holdsTruncates = true;
     var unused = cluster.truncate(0);
     sim.run();
     assertThat(sizeSeen()).isZero();
@@ -382,10 +383,10 @@ final class VolumeFileSystemTest {
     var write = fs.write(handle, 0, MemorySegment.ofArray(new byte[] {7}), false);
     sim.run();
     assertThat(write.toCompletableFuture()).isNotDone();
-    cluster.held.forEach(Runnable::run);
+    cluster.heldTruncates.forEach(Runnable::run);
 
-    of(write).orThrow();
-    of(fs.flush(handle)).orThrow();
+    await(write).orThrow();
+    await(fs.flush(handle)).orThrow();
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 7);
     assertThat(cluster.size).isEqualTo(1);
   }
@@ -400,7 +401,7 @@ final class VolumeFileSystemTest {
     assertThat(cluster.viewVersion).isEqualTo(2);
 
     cluster.xlocs = new XLocSet(3, cluster.xlocs.replicas());
-    of(fs.truncate(SimCluster.INODE, 0)).orThrow();
+    await(fs.truncate(FakeSingleFileCluster.INODE, 0)).orThrow();
     write(handle, 0, 1);
     assertThat(cluster.viewVersion).isEqualTo(3);
   }
@@ -416,22 +417,22 @@ final class VolumeFileSystemTest {
 
     cluster.busyPercent = 50;
     write(handle, 0, 1).orThrow();
-    of(fs.flush(handle)).orThrow();
+    await(fs.flush(handle)).orThrow();
   }
 
   @Test
-  void anUnlinkComesBehindTheClosesBeforeIt() {
+  void unlinkIsSentAfterEarlierCloses() {
     long handle = open();
     long another = open();
     var first = fs.release(handle);
     var second = fs.release(another);
     assertThat(first.toCompletableFuture()).isDone();
     assertThat(second.toCompletableFuture()).isDone();
-    cluster.asked.clear();
+    cluster.requests.clear();
 
     var unlinked = fs.unlink(1, Name.of("f"));
 
-    assertThat(cluster.asked)
+    assertThat(cluster.requests)
         .satisfiesExactly(
             c ->
                 assertThat(c)
@@ -439,9 +440,10 @@ final class VolumeFileSystemTest {
                         VolumeCommand.CloseFiles.class,
                         closes ->
                             assertThat(closes.inodes())
-                                .containsExactly(SimCluster.INODE, SimCluster.INODE)),
+                                .containsExactly(
+                                    FakeSingleFileCluster.INODE, FakeSingleFileCluster.INODE)),
             c -> assertThat(c).isInstanceOf(VolumeCommand.Unlink.class));
-    of(unlinked).orThrow();
+    await(unlinked).orThrow();
     assertThat(cluster.deleted).isTrue();
   }
 
@@ -456,13 +458,13 @@ final class VolumeFileSystemTest {
     assertThat(fs.isDone()).isTrue();
     assertThat(cluster.opens).isZero();
     assertThat(cluster.size).isEqualTo(1);
-    assertFails(of(fs.open(SimCluster.INODE, false)), Errno.EIO);
+    assertFails(await(fs.open(FakeSingleFileCluster.INODE, false)), Errno.EIO);
     assertThat(cluster.opens).isZero();
   }
 
   @Test
-  void aPartitionWithoutAMasterCountsAsItWas() {
-    assertThat(of(fs.statistics()).orThrow().inodes()).isEqualTo(7);
+  void partitionWithoutAMasterCountsWithItsLastUsage() {
+    assertThat(await(fs.statistics()).orThrow().inodes()).isEqualTo(7);
     cluster.lossPercent = 100;
     long before = sim.nanos();
     CompletableFuture<Result<VolumeStatistics>> asked = fs.statistics().toCompletableFuture();
@@ -476,46 +478,46 @@ final class VolumeFileSystemTest {
   }
 
   @Test
-  void aFileIsCutWhileItIsOpened() {
+  void truncateRunsInParallelWithItsOpen() {
     open();
-    cluster.asked.clear();
+    cluster.requests.clear();
     cluster.size = 10;
     CompletableFuture<Done> late = new CompletableFuture<>();
     cluster.opensAndSetsHeld = late;
 
-    CompletionStage<Result<OpenedFile>> opening = fs.open(SimCluster.INODE, true);
+    CompletionStage<Result<OpenedFile>> opening = fs.open(FakeSingleFileCluster.INODE, true);
     sim.run();
 
     assertThat(cluster.size).isZero();
     late.complete(Done.DONE);
-    assertThat(of(opening).orThrow().attributes().sizeBytes()).isZero();
+    assertThat(await(opening).orThrow().attributes().sizeBytes()).isZero();
   }
 
   @Test
-  void directoriesAreSyncedWhateverTheDurabilityIsSaidToBe() {
-    of(fs.fsyncDirectory(1)).orThrow();
-    of(fileSystem(MetadataDurability.INTERVAL).fsyncDirectory(1)).orThrow();
+  void directoriesAreSyncedRegardlessOfDurability() {
+    await(fs.fsyncDirectory(1)).orThrow();
+    await(fileSystem(MetadataDurability.INTERVAL).fsyncDirectory(1)).orThrow();
 
-    assertThat(cluster.asked)
+    assertThat(cluster.requests)
         .hasExactlyElementsOfTypes(VolumeCommand.Sync.class, VolumeCommand.Sync.class);
   }
 
   @Test
   void aSyncOfTheVolumeFlushesOpenFilesFirst() {
     VolumeFileSystem lazy = fileSystem(MetadataDurability.INTERVAL);
-    long handle = of(lazy.open(SimCluster.INODE, false)).orThrow().handle();
+    long handle = await(lazy.open(FakeSingleFileCluster.INODE, false)).orThrow().handle();
     byte[] bytes = new byte[5000];
     Arrays.fill(bytes, (byte) 7);
-    of(lazy.write(handle, 0, MemorySegment.ofArray(bytes), false)).orThrow();
+    await(lazy.write(handle, 0, MemorySegment.ofArray(bytes), false)).orThrow();
 
-    of(lazy.sync()).orThrow();
+    await(lazy.sync()).orThrow();
 
     assertThat(cluster.durableAt(4999)).isEqualTo((byte) 7);
     assertThat(cluster.size).isEqualTo(5000);
-    assertThat(cluster.asked.getLast()).isInstanceOf(VolumeCommand.Sync.class);
+    assertThat(cluster.requests.getLast()).isInstanceOf(VolumeCommand.Sync.class);
     cluster.osds.get(0).broken = true;
-    of(lazy.write(handle, 0, MemorySegment.ofArray(bytes), false));
-    assertFails(of(lazy.sync()), Errno.EIO);
+    await(lazy.write(handle, 0, MemorySegment.ofArray(bytes), false));
+    assertFails(await(lazy.sync()), Errno.EIO);
   }
 
   // ---- MRC restarts
@@ -526,27 +528,27 @@ final class VolumeFileSystemTest {
   }
 
   @Test
-  void theMrcIsAskedForItsIncarnationWhileSomethingIsOpenAndNotWhenNothingIs() {
+  void pollsTheMrcIncarnationOnlyWhileFilesAreOpen() {
     tick();
-    assertThat(cluster.asked).isEmpty();
+    assertThat(cluster.requests).isEmpty();
     long handle = open();
-    assertThat(cluster.asked.getFirst()).isInstanceOf(VolumeCommand.GetIncarnation.class);
-    cluster.asked.clear();
+    assertThat(cluster.requests.getFirst()).isInstanceOf(VolumeCommand.GetIncarnation.class);
+    cluster.requests.clear();
 
     tick();
     tick();
-    assertThat(cluster.asked)
+    assertThat(cluster.requests)
         .hasExactlyElementsOfTypes(
             VolumeCommand.GetIncarnation.class, VolumeCommand.GetIncarnation.class);
 
-    of(fs.release(handle));
-    cluster.asked.clear();
+    await(fs.release(handle));
+    cluster.requests.clear();
     tick();
-    assertThat(cluster.asked).isEmpty();
+    assertThat(cluster.requests).isEmpty();
   }
 
   @Test
-  void timesAreThoseOfTheMrcWhicheverClockThisMachineHas() {
+  void timestampsFollowTheMrcClock() {
     cluster.clockAhead = Duration.ofHours(1);
 
     open();
@@ -556,7 +558,7 @@ final class VolumeFileSystemTest {
   }
 
   @Test
-  void aVolumeThatBeganAnewIsToldWhatIsOpen() {
+  void reportsOpensToARestartedVolume() {
     long handle = open();
     open();
     cluster.restartMrc();
@@ -564,14 +566,14 @@ final class VolumeFileSystemTest {
     tick();
 
     assertThat(cluster.opens).isEqualTo(2);
-    of(fs.release(handle));
-    of(fs.unlink(1, Name.of("f"))).orThrow();
+    await(fs.release(handle));
+    await(fs.unlink(1, Name.of("f"))).orThrow();
     assertThat(cluster.opens).isEqualTo(1);
     assertThat(cluster.deleted).isFalse();
   }
 
   @Test
-  void whatWasNotAcknowledgedIsToldAgain() {
+  void repeatsAnUnacknowledgedOpenReport() {
     open();
     cluster.restartMrc();
     tick();
@@ -586,8 +588,8 @@ final class VolumeFileSystemTest {
     tick();
 
     assertThat(cluster.opens).isEqualTo(1);
-    cluster.asked.clear();
+    cluster.requests.clear();
     tick();
-    assertThat(cluster.asked).hasExactlyElementsOfTypes(VolumeCommand.GetIncarnation.class);
+    assertThat(cluster.requests).hasExactlyElementsOfTypes(VolumeCommand.GetIncarnation.class);
   }
 }

@@ -9,24 +9,24 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.stream.TransferResult;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.content.Drain;
-import io.troupe.gateway.content.FileContent;
-import io.troupe.gateway.content.FileLeases;
-import io.troupe.gateway.content.Flush;
-import io.troupe.gateway.content.Flushing;
-import io.troupe.gateway.content.KeptMemory;
+import io.troupe.gateway.content.DataWriteBack;
+import io.troupe.gateway.content.FileDelegationView;
+import io.troupe.gateway.content.FileFlusher;
+import io.troupe.gateway.content.FlushLevel;
+import io.troupe.gateway.content.FlushSafetyRules;
+import io.troupe.gateway.content.OpenFileIo;
 import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.Rewrites;
-import io.troupe.gateway.content.Rules;
-import io.troupe.gateway.content.WriteBack;
-import io.troupe.gateway.content.WriteBackRule;
-import io.troupe.gateway.io.BoundedIo;
+import io.troupe.gateway.content.WriteBackSafetyRule;
+import io.troupe.gateway.content.WriteDrainReason;
+import io.troupe.gateway.content.WriteMemoryBudget;
+import io.troupe.gateway.content.WriteReplayer;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.io.ThrottledObjectIo;
 import io.troupe.gateway.journal.VolatileJournalFile;
 import io.troupe.gateway.ports.Mrc;
 import java.lang.foreign.MemorySegment;
@@ -46,15 +46,16 @@ import org.junit.jupiter.api.Test;
  * OSDs.
  */
 final class WriteBackTest {
-  private static final FileId FILE = new FileId(new VolumeId(new UUID(0, 1)), SimCluster.INODE);
-  private static final int OBJECT = SimCluster.STRIPING.objectSizeBytes();
-  private static final Duration TERM = Duration.ofSeconds(2);
+  private static final FileId FILE =
+      new FileId(new VolumeId(new UUID(0, 1)), FakeSingleFileCluster.INODE);
+  private static final int OBJECT = FakeSingleFileCluster.STRIPING.objectSizeBytes();
+  private static final Duration LEASE = Duration.ofSeconds(2);
   private static final Result<Done> OK = Result.ok(Done.DONE);
 
-  private record Sent(OsdId osd, ObjectRequest request, Duration patience) {}
+  private record Sent(OsdId osd, ObjectRequest request, Duration timeout) {}
 
   private final SimTimer sim = new SimTimer(1);
-  private final SimCluster cluster = new SimCluster(sim);
+  private final FakeSingleFileCluster cluster = new FakeSingleFileCluster(sim);
   private final Retry retry = new Retry(sim, Duration.ofSeconds(30), Duration.ofMinutes(10));
   private final List<Sent> sent = new ArrayList<>();
   private final Leases leases = new Leases();
@@ -62,30 +63,31 @@ final class WriteBackTest {
   private boolean hasSpace = true;
   private boolean syncsWrites;
 
-  private final StripedIo io = new StripedIo(new BoundedIo(this::transfer, retry));
+  private final StripedIo io = new StripedIo(new ThrottledObjectIo(this::transfer, retry));
   private final Mrc mrc = new Mrc(cluster, retry, MetadataDurability.INTERVAL);
-  private final KeptMemory memory = new KeptMemory(8 << 20, retry.limit(), sim);
-  private final Rewrites rewrites = new Rewrites(io, memory);
-  private final Flush flush = new Flush(cluster, mrc, retry, io::isThere, Rules.ALL, rewrites);
-  private final WriteBack writeBack =
-      new WriteBack(
-          new FileContent(mrc, io, retry, sim, rewrites),
+  private final WriteMemoryBudget memory = new WriteMemoryBudget(8 << 20, retry.limit(), sim);
+  private final WriteReplayer writeReplayer = new WriteReplayer(io, memory);
+  private final FileFlusher flush =
+      new FileFlusher(cluster, mrc, retry, io::isAlive, FlushSafetyRules.ALL, writeReplayer);
+  private final DataWriteBack writeBack =
+      new DataWriteBack(
+          new OpenFileIo(mrc, io, retry, sim, writeReplayer),
           memory,
           leases,
           osd -> hasSpace,
-          EnumSet.allOf(WriteBackRule.class));
+          EnumSet.allOf(WriteBackSafetyRule.class));
   private final OpenInode open;
 
   WriteBackTest() {
-    sim.patience = Integer.MAX_VALUE; // no message is late
+    sim.stepsPerTimeAdvance = Integer.MAX_VALUE; // no message is late
     writeBack.useJournal(() -> Optional.of(new VolatileJournalFile()), true);
     CompletionStage<Result<FileDescription>> described =
         mrc.ask(FILE.partition(), r -> new VolumeCommand.Describe(FILE.inode(), r));
     open = flush.opened(FILE, await(described).orThrow());
   }
 
-  private static final class Leases implements FileLeases {
-    long tenure = 1;
+  private static final class Leases implements FileDelegationView {
+    long generation = 1;
     boolean isExclusive = true;
     boolean isClaimed;
 
@@ -95,22 +97,22 @@ final class WriteBackTest {
     }
 
     @Override
-    public long tenure(long inode) {
-      return tenure;
+    public long leaseGeneration(long inode) {
+      return generation;
     }
 
     @Override
-    public long termNumber(long inode) {
-      return tenure;
+    public long leaseNumber(long inode) {
+      return generation;
     }
 
     @Override
-    public long termLeftNanos(long inode) {
-      return TERM.toNanos();
+    public long leaseRemainingNanos(long inode) {
+      return LEASE.toNanos();
     }
 
     @Override
-    public long aloneSince(long inode) {
+    public long soleWriterSince(long inode) {
       return 1;
     }
 
@@ -135,20 +137,22 @@ final class WriteBackTest {
     }
 
     @Override
-    public boolean areExpected() {
+    public boolean expectsDelegations() {
       return true;
     }
   }
 
-  private CompletionStage<Result<Transfer>> transfer(
-      OsdId osd, ObjectRequest request, MemorySegment bytes, Duration patience) {
-    sent.add(new Sent(osd, request, patience));
+  private CompletionStage<Result<TransferResult>> transfer(
+      OsdId osd, ObjectRequest request, MemorySegment bytes, Duration timeout) {
+    sent.add(new Sent(osd, request, timeout));
     return refusal.isPresent()
         ? CompletableFuture.completedFuture(Result.failed(refusal.get()))
         : cluster
-            .transfer(osd, request, bytes, patience)
+            .transfer(osd, request, bytes, timeout)
             .thenApply(
-                r -> r.map(t -> syncsWrites ? new Transfer(t.bytes(), t.incarnation(), 1) : t));
+                r ->
+                    r.map(
+                        t -> syncsWrites ? new TransferResult(t.bytes(), t.incarnation(), 1) : t));
   }
 
   private <T> T await(CompletionStage<T> stage) {
@@ -191,7 +195,7 @@ final class WriteBackTest {
     sim.run();
 
     assertThat(sent).extracting(s -> s.request().lengthBytes()).containsExactly(4000);
-    assertThat(cluster.at(3999)).isEqualTo((byte) 40);
+    assertThat(cluster.byteAt(3999)).isEqualTo((byte) 40);
   }
 
   @Test
@@ -202,7 +206,7 @@ final class WriteBackTest {
 
     sim.run();
 
-    assertThat(cluster.at(0)).isEqualTo((byte) 2);
+    assertThat(cluster.byteAt(0)).isEqualTo((byte) 2);
   }
 
   @Test
@@ -235,11 +239,11 @@ final class WriteBackTest {
     refusal = Optional.of(Errno.EBUSY);
     assertThat(write(0, OBJECT, 1)).isCompleted();
 
-    await(flush.of(open, Flushing.REPORT));
+    await(flush.flush(open, FlushLevel.REPORT));
     assertThat(cluster.size).isZero();
 
     refusal = Optional.empty();
-    assertThat(await(flush.of(open, Flushing.FSYNC))).isEqualTo(OK);
+    assertThat(await(flush.flush(open, FlushLevel.FSYNC))).isEqualTo(OK);
     assertThat(cluster.size).isEqualTo(OBJECT);
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 1);
   }
@@ -260,61 +264,62 @@ final class WriteBackTest {
     refusal = Optional.of(Errno.ETIMEDOUT);
     assertThat(write(0, OBJECT, 1)).isCompleted();
 
-    assertThat(errno(await(flush.of(open, Flushing.FSYNC)))).isEqualTo(Errno.EIO);
+    assertThat(errno(await(flush.flush(open, FlushLevel.FSYNC)))).isEqualTo(Errno.EIO);
     refusal = Optional.empty();
 
-    assertThat(open.withWriteError(await(flush.of(open, Flushing.FSYNC)))).isEqualTo(OK);
+    assertThat(open.withWriteError(await(flush.flush(open, FlushLevel.FSYNC)))).isEqualTo(OK);
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 1);
   }
 
   @Test
-  void theDeadlineOfAWriteLiesWithinTheTerm() {
+  void theDeadlineOfAWriteLiesWithinTheLease() {
     assertThat(write(0, OBJECT, 1)).isCompleted();
 
     // A request may wait that long in the queue, and as long again at the OSD.
-    assertThat(sent.getFirst().patience().multipliedBy(2)).isLessThanOrEqualTo(TERM);
+    assertThat(sent.getFirst().timeout().multipliedBy(2)).isLessThanOrEqualTo(LEASE);
   }
 
   @Test
-  void afterALostTermTheWritesGoToAnUnchangedFile() {
+  void afterALostLeaseTheWritesGoToAnUnchangedFile() {
     assertThat(write(0, 10, 1)).isCompleted();
-    leases.tenure++;
+    leases.generation++;
 
-    assertThat(open.withWriteError(await(open.drain(Drain.SYNC)))).isEqualTo(OK);
-    assertThat(cluster.at(0)).isEqualTo((byte) 1);
+    assertThat(open.withWriteError(await(open.drain(WriteDrainReason.SYNC)))).isEqualTo(OK);
+    assertThat(cluster.byteAt(0)).isEqualTo((byte) 1);
   }
 
   @Test
-  void afterALostTermTheWritesWaitUntilOtherClientsHaveClosedTheFile() {
+  void afterALostLeaseTheWritesWaitUntilOtherClientsHaveClosedTheFile() {
     cluster.hasOtherOpener = true;
     assertThat(write(0, 10, 1)).isCompleted();
-    leases.tenure++;
+    leases.generation++;
 
-    assertThat(errno(await(open.drain(Drain.SYNC)))).isEqualTo(Errno.EIO);
+    assertThat(errno(await(open.drain(WriteDrainReason.SYNC)))).isEqualTo(Errno.EIO);
     assertThat(sent).isEmpty();
 
     cluster.hasOtherOpener = false;
-    assertThat(open.withWriteError(await(open.drain(Drain.SYNC)))).isEqualTo(OK);
-    assertThat(cluster.at(0)).isEqualTo((byte) 1);
+    assertThat(open.withWriteError(await(open.drain(WriteDrainReason.SYNC)))).isEqualTo(OK);
+    assertThat(cluster.byteAt(0)).isEqualTo((byte) 1);
   }
 
   @Test
-  void afterALostTermAClientThatNeverClosesTheFileEndsTheWaitWithAnError() {
+  void afterALostLeaseTheWritesFailIfAnotherClientNeverCloses() {
     cluster.hasOtherOpener = true;
     assertThat(write(0, 10, 1)).isCompleted();
-    leases.tenure++;
+    leases.generation++;
 
     sim.run();
 
     assertThat(sent).isEmpty();
-    assertThat(errno(open.withWriteError(await(open.drain(Drain.SYNC))))).isEqualTo(Errno.EIO);
+    assertThat(errno(open.withWriteError(await(open.drain(WriteDrainReason.SYNC)))))
+        .isEqualTo(Errno.EIO);
     assertThat(await(write(0, 10, 2))).isEqualTo(Result.ok(10));
   }
 
   @Test
   void theNextProcessLearnsOfAWriteThatWasReportedButNotSynced() {
     VolumeFileSystem dead = cluster.client(retry, MetadataDurability.INTERVAL);
-    long handle = await(dead.open(SimCluster.INODE, false)).orThrow().handle();
+    long handle = await(dead.open(FakeSingleFileCluster.INODE, false)).orThrow().handle();
     await(dead.write(handle, 0, bytes(10, 1), false)).orThrow();
     await(dead.flush(handle)).orThrow();
 
@@ -327,7 +332,7 @@ final class WriteBackTest {
     List<Long> sizes = new ArrayList<>();
     writeBack.onRollback((inode, current) -> sizes.add(current.get().sizeBytes()));
     assertThat(write(0, 10, 1)).isCompleted();
-    await(open.drain(Drain.SYNC)).orThrow();
+    await(open.drain(WriteDrainReason.SYNC)).orThrow();
     refusal = Optional.of(Errno.ENOSPC);
 
     assertThat(write(10, 20, 2)).isCompleted();
@@ -337,20 +342,20 @@ final class WriteBackTest {
   }
 
   @Test
-  void afterALostTermTheWritesOfAnotherClientStay() {
+  void afterALostLeaseTheWritesOfAnotherClientStay() {
     refusal = Optional.of(Errno.ETIMEDOUT);
     assertThat(write(0, OBJECT, 1)).isCompleted();
-    sim.pass(Duration.ofSeconds(4));
+    sim.advance(Duration.ofSeconds(4));
     VolumeFileSystem other = cluster.client(retry, MetadataDurability.ALWAYS);
-    long handle = await(other.open(SimCluster.INODE, false)).orThrow().handle();
+    long handle = await(other.open(FakeSingleFileCluster.INODE, false)).orThrow().handle();
     await(other.write(handle, 0, bytes(10, 2), false)).orThrow();
     await(other.fsync(handle)).orThrow();
-    leases.tenure++;
+    leases.generation++;
     refusal = Optional.empty();
 
-    assertThat(errno(open.withWriteError(await(flush.of(open, Flushing.FSYNC)))))
+    assertThat(errno(open.withWriteError(await(flush.flush(open, FlushLevel.FSYNC)))))
         .isEqualTo(Errno.EIO);
-    assertThat(cluster.at(0)).isEqualTo((byte) 2);
+    assertThat(cluster.byteAt(0)).isEqualTo((byte) 2);
     assertThat(cluster.size).isEqualTo(10);
   }
 
@@ -361,11 +366,11 @@ final class WriteBackTest {
     assertThat(write(0, 100, 1)).isCompleted();
 
     assertThat(await(flush.close(open))).isEqualTo(OK);
-    assertThat(cluster.at(0)).isZero();
+    assertThat(cluster.byteAt(0)).isZero();
 
     refusal = Optional.empty();
     assertThat(await(flush.afterClose(open))).isEqualTo(OK);
-    assertThat(cluster.at(0)).isEqualTo((byte) 1);
+    assertThat(cluster.byteAt(0)).isEqualTo((byte) 1);
     assertThat(open.isClean()).isTrue();
   }
 
@@ -374,12 +379,12 @@ final class WriteBackTest {
     leases.isClaimed = true;
     refusal = Optional.of(Errno.EBUSY);
     assertThat(write(0, 100, 1)).isCompleted();
-    await(flush.of(open, Flushing.REPORT));
-    assertThat(open.drain(Drain.PUBLISH)).isCompletedWithValue(OK);
+    await(flush.flush(open, FlushLevel.REPORT));
+    assertThat(open.drain(WriteDrainReason.PUBLISH)).isCompletedWithValue(OK);
 
     await(flush.close(open));
 
-    assertThat(open.drain(Drain.PUBLISH)).isNotDone();
+    assertThat(open.drain(WriteDrainReason.PUBLISH)).isNotDone();
   }
 
   @Test
@@ -387,7 +392,7 @@ final class WriteBackTest {
     syncsWrites = true;
     assertThat(write(0, 100, 1)).isCompleted();
 
-    assertThat(await(flush.of(open, Flushing.FSYNC))).isEqualTo(OK);
+    assertThat(await(flush.flush(open, FlushLevel.FSYNC))).isEqualTo(OK);
 
     assertThat(sent).extracting(s -> s.request().syncs()).containsExactly(true);
     assertThat(cluster.size).isEqualTo(100);
@@ -398,7 +403,7 @@ final class WriteBackTest {
   void anOsdThatIgnoresTheSyncOfAWriteGetsASeparateOne() {
     assertThat(write(0, 100, 1)).isCompleted();
 
-    assertThat(await(flush.of(open, Flushing.FSYNC))).isEqualTo(OK);
+    assertThat(await(flush.flush(open, FlushLevel.FSYNC))).isEqualTo(OK);
 
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 1);
   }
@@ -410,6 +415,6 @@ final class WriteBackTest {
 
     assertThat(await(flush.close(open))).isEqualTo(OK);
 
-    assertThat(cluster.at(100_000)).isEqualTo((byte) 1);
+    assertThat(cluster.byteAt(100_000)).isEqualTo((byte) 1);
   }
 }

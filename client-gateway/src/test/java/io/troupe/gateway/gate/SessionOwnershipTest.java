@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.access.Grant;
-import io.troupe.actors.access.Steps;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.security.Bearer;
+import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.List;
 import java.util.Optional;
@@ -30,34 +30,38 @@ final class SessionOwnershipTest {
     KIT.shutdownTestKit();
   }
 
-  private static Bearer key(String name) {
-    return Bearer.guest(name, Grant.parse("ro"));
+  private static CertificateSubject key(String name) {
+    return CertificateSubject.newUntrustedClient(name, Grant.parse("ro"));
   }
 
   private static <T> ActorRef<T> nobody() {
     return KIT.system().ignoreRef();
   }
 
-  private static VolumeCommand screened(String name, VolumeCommand command) {
-    Lookout lookout =
-        new Lookout(
+  private static VolumeCommand authorized(String name, VolumeCommand command) {
+    AuthorizedInodeLookup authorizedInodeLookup =
+        new AuthorizedInodeLookup(
             key(name),
             new VolumeId(new UUID(1, 1)),
-            (file, entry) -> Steps.failed(Errno.ENOENT, ""),
-            new OpenWays(() -> 0),
+            (file, entry) -> AsyncResults.failed(Errno.ENOENT, ""),
+            new SearchPermissionCache(() -> 0),
             false);
-    return new Screening(lookout).screen(command).toCompletableFuture().join().orThrow();
+    return new RequestAuthorizer(authorizedInodeLookup)
+        .authorize(command)
+        .toCompletableFuture()
+        .join()
+        .orThrow();
   }
 
   private static UUID renewed(String name, UUID id) {
     var sent =
         new VolumeCommand.RenewSession(id, nobody(), Optional.empty(), List.of(), 0, nobody());
-    return ((VolumeCommand.RenewSession) screened(name, sent)).id();
+    return ((VolumeCommand.RenewSession) authorized(name, sent)).id();
   }
 
   private static String ended(String name, String session) {
     var sent = new VolumeCommand.EndSession(session, nobody());
-    return ((VolumeCommand.EndSession) screened(name, sent)).session();
+    return ((VolumeCommand.EndSession) authorized(name, sent)).session();
   }
 
   @Test
@@ -80,18 +84,18 @@ final class SessionOwnershipTest {
   @Test
   void theActorOfASilentClientStillBelongsToItsKey() {
     AtomicLong nanos = new AtomicLong();
-    GuestSessions sessions = new GuestSessions(KIT.system(), nanos::get);
-    Bearer alice = key("alice");
+    SessionProxyRegistry sessions = new SessionProxyRegistry(KIT.system(), nanos::get);
+    CertificateSubject alice = key("alice");
     String address = "/system/session-" + ID;
-    ActorRef<?> actor = sessions.at(address, alice, news -> {});
+    ActorRef<?> actor = sessions.resolve(address, alice, news -> {});
     for (int i = 0; i < 60; i++) {
-      nanos.addAndGet(GuestSessions.TICK.toNanos());
+      nanos.addAndGet(SessionProxyRegistry.TICK.toNanos());
       sessions.tick();
     }
 
     assertThat(sessions.hasEnded(actor)).isTrue();
-    assertThat((Object) sessions.at(address, alice, news -> {})).isSameAs(actor);
-    assertThatThrownBy(() -> sessions.at(address, key("bob"), news -> {}))
+    assertThat((Object) sessions.resolve(address, alice, news -> {})).isSameAs(actor);
+    assertThatThrownBy(() -> sessions.resolve(address, key("bob"), news -> {}))
         .hasMessageContaining("another client");
   }
 }

@@ -10,7 +10,7 @@ final class AwakeClockTest {
   private final AwakeClock clock = new AwakeClock(() -> millis * 1_000_000);
 
   @Test
-  void aStandstillCountsAsOneSecondWhicheverThreadWakesFirst() {
+  void aSuspensionCountsAsOneSecondWhicheverThreadWakesFirst() {
     millis += 500;
     clock.tick();
 

@@ -9,7 +9,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectBatch;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.stream.TransferResult;
 import io.troupe.gateway.fs.SimTimer;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -24,17 +24,17 @@ import org.junit.jupiter.api.Test;
 final class BatchingIoTest {
   private static final VolumeId VOLUME = new VolumeId(new UUID(1, 2));
   private static final OsdId OSD = new OsdId(new UUID(3, 4));
-  private static final Transfer ALONE = new Transfer(10, 99);
+  private static final TransferResult ALONE = new TransferResult(10, 99);
 
   private final List<ObjectRequest> frames = new ArrayList<>();
-  private final List<CompletableFuture<Result<Transfer>>> results = new ArrayList<>();
+  private final List<CompletableFuture<Result<TransferResult>>> results = new ArrayList<>();
   private Optional<Errno> batchFailure = Optional.empty();
   private boolean isSupported = true;
   private final BatchingIo io = new BatchingIo(this::serve, () -> isSupported, new SimTimer(1));
 
   /** Declines inode 13. */
-  private CompletionStage<Result<Transfer>> serve(
-      OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
+  private CompletionStage<Result<TransferResult>> serve(
+      OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
     frames.add(request);
     if (request.kind() != ObjectRequest.Kind.BATCH) {
       return CompletableFuture.completedFuture(Result.ok(ALONE));
@@ -47,14 +47,15 @@ final class BatchingIoTest {
             ObjectBatch.decode(request, memory).members().stream()
                 .map(
                     m ->
-                        Optional.of(new ObjectBatch.Served(1, 2, 0, MemorySegment.NULL))
-                            .filter(served -> m.request().file().inode() != 13))
+                        Optional.of(new ObjectBatch.MemberResult(1, 2, 0, MemorySegment.NULL))
+                            .filter(memberResult -> m.request().file().inode() != 13))
                 .toList());
     memory.copyFrom(reply);
-    return CompletableFuture.completedFuture(Result.ok(new Transfer((int) reply.byteSize(), 0)));
+    return CompletableFuture.completedFuture(
+        Result.ok(new TransferResult((int) reply.byteSize(), 0)));
   }
 
-  private static boolean isSynced(CompletableFuture<Result<Transfer>> write) {
+  private static boolean isSynced(CompletableFuture<Result<TransferResult>> write) {
     ObjectRequest any =
         new ObjectRequest(ObjectRequest.Kind.WRITE, new FileId(VOLUME, 2), 0, 0, 10, 0, 1);
     return write.resultNow().orThrow().isSynced(any);

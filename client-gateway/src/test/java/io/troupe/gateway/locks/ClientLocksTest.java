@@ -23,15 +23,15 @@ final class ClientLocksTest {
   private static final long FILE = 9;
   private static final LockOwner PROCESS = new LockOwner(0, 1, false);
 
-  private record Told(
+  private record Update(
       long inode,
       List<Lock> held,
-      List<LockWish> wishes,
+      List<LockWish> requested,
       CompletableFuture<Result<LocksTold>> answer) {}
 
   /** A Volume at which other clients lock one file. The test controls its replies. */
-  private static final class Volume implements LockPort {
-    final List<Told> told = new ArrayList<>();
+  private static final class FakeVolume implements FileLockBackend {
+    final List<Update> updates = new ArrayList<>();
     CompletableFuture<Result<Done>> published =
         CompletableFuture.completedFuture(Result.ok(Done.DONE));
 
@@ -60,29 +60,29 @@ final class ClientLocksTest {
     }
 
     @Override
-    public CompletionStage<Result<LocksTold>> tell(
-        long inode, long number, List<Lock> held, List<LockWish> wishes) {
-      told.add(new Told(inode, held, wishes, new CompletableFuture<>()));
-      return told.getLast().answer();
+    public CompletionStage<Result<LocksTold>> update(
+        long inode, long number, List<Lock> held, List<LockWish> requested) {
+      updates.add(new Update(inode, held, requested, new CompletableFuture<>()));
+      return updates.getLast().answer();
     }
 
     @Override
-    public CompletionStage<Result<List<Lock>>> find(long inode, Lock wanted) {
+    public CompletionStage<Result<List<Lock>>> findConflicts(long inode, Lock wanted) {
       return CompletableFuture.completedFuture(Result.ok(List.of()));
     }
 
-    void answers(Result<LocksTold> answer) {
-      told.getLast().answer().complete(answer);
+    void reply(Result<LocksTold> answer) {
+      updates.getLast().answer().complete(answer);
     }
 
-    void givesAll() {
-      List<Long> all = told.getLast().wishes().stream().map(LockWish::number).toList();
-      answers(Result.ok(new LocksTold(true, all, List.of(), List.of())));
+    void grantAll() {
+      List<Long> all = updates.getLast().requested().stream().map(LockWish::number).toList();
+      reply(Result.ok(new LocksTold(true, all, List.of(), List.of())));
     }
   }
 
   private final SimTimer sim = new SimTimer(1);
-  private final Volume volume = new Volume();
+  private final FakeVolume volume = new FakeVolume();
   private final ClientLocks locks = new ClientLocks(volume, sim);
   private long requests;
 
@@ -90,77 +90,77 @@ final class ClientLocksTest {
     return new Lock(PROCESS, 1, true, start, end, 1);
   }
 
-  private CompletionStage<Result<Boolean>> wants(Lock lock) {
+  private CompletionStage<Result<Boolean>> request(Lock lock) {
     return locks.lock(FILE, lock, true, ++requests);
   }
 
-  private void has(Lock lock) {
-    CompletionStage<Result<Boolean>> answer = wants(lock);
-    volume.givesAll();
+  private void acquire(Lock lock) {
+    CompletionStage<Result<Boolean>> answer = request(lock);
+    volume.grantAll();
     assertThat(answer).isCompletedWithValue(Result.ok(true));
   }
 
   /** The Volume waits for lock reports only during its grace period. */
   @Test
-  void aVolumeThatHasBegunAnewHearsOfLocksThoughNobodyCanSeeYetWhatWasWritten() {
-    has(lock(0, 9));
-    has(lock(20, 29));
+  void reportsLocksToARestartedVolumeBeforeWritesArePublished() {
+    acquire(lock(0, 9));
+    acquire(lock(20, 29));
     volume.published = new CompletableFuture<>();
     CompletionStage<Result<Done>> unlocked = locks.unlock(FILE, PROCESS, 20, 29);
-    int before = volume.told.size();
+    int before = volume.updates.size();
 
     locks.tellAll();
 
-    assertThat(volume.told).hasSize(before + 1);
-    assertThat(volume.told.getLast().held()).containsExactlyInAnyOrder(lock(0, 9), lock(20, 29));
-    volume.givesAll();
+    assertThat(volume.updates).hasSize(before + 1);
+    assertThat(volume.updates.getLast().held()).containsExactlyInAnyOrder(lock(0, 9), lock(20, 29));
+    volume.grantAll();
     assertThat(locks.hasTold()).isTrue();
     assertThat(unlocked).isNotCompleted();
     volume.published.complete(Result.ok(Done.DONE));
-    assertThat(volume.told.getLast().held()).containsExactly(lock(0, 9));
-    volume.givesAll();
+    assertThat(volume.updates.getLast().held()).containsExactly(lock(0, 9));
+    volume.grantAll();
     assertThat(unlocked).isCompletedWithValue(Result.ok(Done.DONE));
   }
 
   @Test
-  void whoDoesNotWantToWaitDoesWhileOneMrcAfterTheOtherTakesOver() {
+  void nonBlockingRequestWaitsThroughRepeatedFailovers() {
     CompletionStage<Result<Boolean>> answer = locks.lock(FILE, lock(0, 9), false, ++requests);
 
     for (int begins = 0; begins < 5; begins++) {
       locks.tellAll();
-      sim.pass(Duration.ofSeconds(12));
-      volume.answers(Result.ok(LocksTold.UNSETTLED));
+      sim.advance(Duration.ofSeconds(12));
+      volume.reply(Result.ok(LocksTold.UNSETTLED));
       sim.run();
     }
     assertThat(answer).isNotCompleted();
-    sim.pass(Duration.ofSeconds(30));
-    volume.answers(Result.ok(LocksTold.UNSETTLED));
+    sim.advance(Duration.ofSeconds(30));
+    volume.reply(Result.ok(LocksTold.UNSETTLED));
 
     assertThat(answer).isCompletedWithValue(Result.failed(Errno.ENOLCK));
   }
 
   @Test
-  void eachOfTheMostLocksCanBeGivenBack() {
+  void unlockSucceedsAtTheLockLimit() {
     for (long i = 0; i < VolumeCommand.MAX_LOCKS; i++) {
-      has(lock(2 * i, 2 * i));
+      acquire(lock(2 * i, 2 * i));
     }
-    assertThat(wants(lock(1, 1))).isCompletedWithValue(Result.failed(Errno.ENOLCK));
+    assertThat(request(lock(1, 1))).isCompletedWithValue(Result.failed(Errno.ENOLCK));
 
     CompletionStage<Result<Done>> unlocked = locks.unlock(FILE, PROCESS, 4, 4);
-    volume.givesAll();
+    volume.grantAll();
 
     assertThat(unlocked).isCompletedWithValue(Result.ok(Done.DONE));
-    has(lock(1, 1));
+    acquire(lock(1, 1));
   }
 
   @Test
-  void nothingIsLeftToTellOfAFileWithoutLocks() {
-    has(lock(0, 9));
+  void fileWithoutLocksNeedsNoReport() {
+    acquire(lock(0, 9));
     var unused = locks.unlock(FILE, PROCESS, 0, 9);
-    volume.givesAll();
+    volume.grantAll();
 
     locks.tellAll();
-    volume.answers(Result.failed(Errno.EAGAIN, "it is not open"));
+    volume.reply(Result.failed(Errno.EAGAIN, "it is not open"));
 
     assertThat(locks.hasTold()).isTrue();
   }
@@ -169,47 +169,47 @@ final class ClientLocksTest {
    * A Volume may notify the holder that it waits for, which can be this client's earlier session.
    */
   @Test
-  void callsThatLeadToNothingAreNotAnsweredAtOnceForEver() {
-    var unused = wants(lock(0, 9));
+  void backsOffAfterRepeatedFruitlessNotifications() {
+    var unused = request(lock(0, 9));
 
     for (int i = 0; i < 100; i++) {
-      volume.answers(Result.ok(LocksTold.UNSETTLED));
+      volume.reply(Result.ok(LocksTold.UNSETTLED));
       locks.heard(FILE);
     }
 
-    assertThat(volume.told).hasSizeBetween(2, 20);
+    assertThat(volume.updates).hasSizeBetween(2, 20);
   }
 
   /**
    * One owner holds a lock that the MRC does not know of, and waits for one that the MRC grants.
    */
   @Test
-  void theMrcHearsOfAllWhoMayWaitForEachOther() {
+  void reportsLocalLocksThatMayBePartOfADeadlock() {
     long own = FILE + 1;
     Lock other = new Lock(new LockOwner(0, 2, false), 2, true, 0, 9, 2);
     assertThat(locks.lock(own, lock(0, 9), true, ++requests)).isCompleted();
-    CompletionStage<Result<Boolean>> first = wants(lock(0, 9));
+    CompletionStage<Result<Boolean>> first = request(lock(0, 9));
     CompletionStage<Result<Boolean>> second = locks.lock(own, other, true, ++requests);
 
     locks.tick();
 
-    Told told = volume.told.getLast();
-    assertThat(told.inode()).isEqualTo(own);
-    assertThat(told.held()).containsExactly(lock(0, 9));
-    assertThat(told.wishes()).extracting(LockWish::lock).containsExactly(other);
+    Update update = volume.updates.getLast();
+    assertThat(update.inode()).isEqualTo(own);
+    assertThat(update.held()).containsExactly(lock(0, 9));
+    assertThat(update.requested()).extracting(LockWish::lock).containsExactly(other);
     assertThat(first).isNotCompleted();
     assertThat(second).isNotCompleted();
   }
 
   /** The other waiter may just have been interrupted by a signal. */
   @Test
-  void aDeadlockThatIsGoneInAMomentIsNone() {
-    CompletionStage<Result<Boolean>> answer = wants(lock(0, 9));
-    long wish = volume.told.getLast().wishes().getFirst().number();
-    volume.answers(Result.ok(new LocksTold(true, List.of(), List.of(), List.of(wish))));
+  void transientDeadlockIsRetried() {
+    CompletionStage<Result<Boolean>> answer = request(lock(0, 9));
+    long wish = volume.updates.getLast().requested().getFirst().number();
+    volume.reply(Result.ok(new LocksTold(true, List.of(), List.of(), List.of(wish))));
 
     sim.run();
-    volume.givesAll();
+    volume.grantAll();
 
     assertThat(answer).isCompletedWithValue(Result.ok(true));
   }

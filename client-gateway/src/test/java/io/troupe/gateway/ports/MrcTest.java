@@ -43,7 +43,7 @@ final class MrcTest {
   private static final Duration LIMIT = Duration.ofSeconds(5);
 
   /** A timer that advances only by the delays that are scheduled on it. */
-  private static final class Waiting implements Timer {
+  private static final class FakeTimer implements Timer {
     long nanos;
     long stoppedNanos;
 
@@ -65,7 +65,7 @@ final class MrcTest {
   }
 
   /** Returns the scripted replies in order, and then repeats the last. */
-  private static final class Volumes extends NoCluster {
+  private static final class ScriptedVolumes extends StubClusterRpcClient {
     final List<VolumeCommand> asked = new ArrayList<>();
     final List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
     Supplier<CompletableFuture<Result<Incarnation>>> incarnation =
@@ -92,8 +92,8 @@ final class MrcTest {
     }
   }
 
-  private final Volumes volumes = new Volumes();
-  private final Waiting time = new Waiting();
+  private final ScriptedVolumes volumes = new ScriptedVolumes();
+  private final FakeTimer time = new FakeTimer();
   private final Mrc mrc = new Mrc(volumes, new Retry(time, LIMIT), MetadataDurability.ALWAYS);
 
   private void answers(Result<Done> answer) {
@@ -115,7 +115,7 @@ final class MrcTest {
   }
 
   @Test
-  void asksForTheSameChangeUntilItIsAnswered() {
+  void retriesWithTheSameOperationId() {
     answers(Result.failed(Errno.EAGAIN, "away"));
     answers(Result.failed(Errno.EAGAIN, "away"));
     answers(Result.ok(Done.DONE));
@@ -128,7 +128,7 @@ final class MrcTest {
   }
 
   @Test
-  void aStandstillOfTheClientUsesUpNeitherTheTimeoutNorTheDeadline() {
+  void clientSuspensionExtendsTimeoutAndDeadline() {
     Instant begun = Instant.parse("2026-01-01T00:00:00Z");
     volumes.incarnation =
         () -> {
@@ -151,7 +151,7 @@ final class MrcTest {
   }
 
   @Test
-  void asksForTheTimeOfTheMrcAgainBeforeClocksHaveDriftedApart() {
+  void refreshesAnOldClockOffset() {
     AtomicInteger asked = new AtomicInteger();
     var there = volumes.incarnation.get();
     volumes.incarnation =
@@ -171,7 +171,7 @@ final class MrcTest {
   }
 
   @Test
-  void saysUntilWhenItWaitsByTheClockOfTheMrc() {
+  void sendsItsDeadlineInMrcTime() {
     Instant begun = Instant.parse("2026-01-01T00:00:00Z"); // by the MRC's clock
     time.nanos = 77;
     volumes.incarnation =
@@ -192,7 +192,7 @@ final class MrcTest {
   }
 
   @Test
-  void asksWhoServesBeforeItsFirstChangeAndWheneverOneWasNotAnswered() {
+  void queriesIncarnationBeforeFirstChangeAndEachRetry() {
     long[] begins = {0};
     volumes.incarnation =
         () ->
@@ -211,7 +211,7 @@ final class MrcTest {
   }
 
   @Test
-  void whatWasNotSentCountsAsNotAsked() {
+  void unsentChangeIsNotMarkedAsARetry() {
     var away = CompletableFuture.completedFuture(Result.<Incarnation>failed(Errno.EAGAIN, "away"));
     var there = volumes.incarnation.get();
     int[] asked = {0};
@@ -224,7 +224,7 @@ final class MrcTest {
   }
 
   @Test
-  void givesAnswersAsTheyAre() {
+  void returnsFinalErrorsWithoutRetry() {
     Result<Done> failure = Result.failed(Errno.ENOENT, "no such file");
     answers(failure);
 
@@ -234,7 +234,7 @@ final class MrcTest {
   }
 
   @Test
-  void endsWithAnErrorWhenItTakesTooLong() {
+  void failsWithEioAfterTheTimeout() {
     answers(Result.failed(Errno.EAGAIN, "the MRC is away"));
 
     assertThat(unlink().join()).isEqualTo(Result.failed(Errno.EIO, "the MRC is away"));
@@ -243,7 +243,7 @@ final class MrcTest {
   }
 
   @Test
-  void changesUnderWayHaveDifferentPlacesAndLaterOnesTheirPlacesAgain() {
+  void concurrentChangesUseDistinctSlotsThatAreReused() {
     CompletableFuture<Result<Done>> first = new CompletableFuture<>();
     CompletableFuture<Result<Done>> second = new CompletableFuture<>();
     volumes.answers.add(first);
@@ -265,7 +265,7 @@ final class MrcTest {
   }
 
   @Test
-  void eachClientHasNamesOfItsOwn() {
+  void clientsHaveDistinctOperationIds() {
     answers(Result.ok(Done.DONE));
     unlink().join();
 
@@ -277,7 +277,7 @@ final class MrcTest {
     assertThat(ids().getFirst().client()).isNotEqualTo(ids().getLast().client());
   }
 
-  private void directorySays(MetadataDurability durability) {
+  private void setDurabilityInView(MetadataDurability durability) {
     VolumeRecord volume =
         new VolumeRecord(
             PARTITION.volume(),
@@ -289,7 +289,7 @@ final class MrcTest {
   }
 
   @Test
-  void eachChangeSaysByWhichDurabilityItsClientGoes() {
+  void eachChangeCarriesTheClientsDurability() {
     Mrc ofVolume = mrc.of(PARTITION.volume());
     answers(Result.ok(Done.DONE));
     List<Boolean> syncsLater = new ArrayList<>();
@@ -297,7 +297,7 @@ final class MrcTest {
     for (MetadataDurability said :
         List.of(
             MetadataDurability.ALWAYS, MetadataDurability.INTERVAL, MetadataDurability.ALWAYS)) {
-      directorySays(said);
+      setDurabilityInView(said);
       assertThat(ofVolume.<Done>once(PARTITION, r -> new VolumeCommand.Unlink(1, Name.of("a"), r)))
           .isCompleted();
       syncsLater.add(ofVolume.syncsLater());

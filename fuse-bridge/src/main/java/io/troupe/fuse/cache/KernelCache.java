@@ -1,9 +1,9 @@
 package io.troupe.fuse.cache;
 
 import io.troupe.actors.id.PartitionId;
-import io.troupe.fuse.protocol.Validity;
-import io.troupe.fuse.transport.Notifier;
-import io.troupe.fuse.transport.PageDrops;
+import io.troupe.fuse.protocol.KernelCacheTimeout;
+import io.troupe.fuse.transport.KernelNotifier;
+import io.troupe.fuse.transport.PageCacheInvalidator;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.fs.InodeFileSystem;
@@ -29,11 +29,11 @@ public final class KernelCache implements OuterCache {
   static final long SLACK_NANOS = Duration.ofMillis(100).toNanos();
 
   private final Delegations delegations;
-  private final ShownAttributes attributes;
-  private final ShownNames names;
-  private final ShownPages pages;
-  private final KernelSizes sizes;
-  private final DirectoryNames directories = new DirectoryNames();
+  private final KernelAttributeCacheTracker attributes;
+  private final KernelDentryCacheTracker names;
+  private final KernelPageCacheTracker pages;
+  private final KernelFileSizeTracker sizes;
+  private final DirectoryNameIndex directories = new DirectoryNameIndex();
   private final RenameFollower renames;
 
   /**
@@ -45,17 +45,19 @@ public final class KernelCache implements OuterCache {
    */
   public KernelCache(
       InodeFileSystem fs,
-      Notifier notifier,
-      PageDrops drops,
-      Validity entries,
-      Validity inodes,
+      KernelNotifier notifier,
+      PageCacheInvalidator drops,
+      KernelCacheTimeout entries,
+      KernelCacheTimeout inodes,
       BooleanSupplier expiresNames) {
     this.delegations = fs.delegations();
-    this.sizes = new KernelSizes(notifier, drops);
+    this.sizes = new KernelFileSizeTracker(notifier, drops);
     this.renames = new RenameFollower(fs, notifier, directories);
-    this.attributes = new ShownAttributes(delegations, notifier, drops, inodes);
-    this.names = new ShownNames(delegations, notifier, entries, expiresNames, directories, renames);
-    this.pages = new ShownPages(delegations, drops);
+    this.attributes = new KernelAttributeCacheTracker(delegations, notifier, drops, inodes);
+    this.names =
+        new KernelDentryCacheTracker(
+            delegations, notifier, entries, expiresNames, directories, renames);
+    this.pages = new KernelPageCacheTracker(delegations, drops);
   }
 
   /** Whether the mount uses delegations, and is thus notified of other clients' changes. */
@@ -63,23 +65,23 @@ public final class KernelCache implements OuterCache {
     return delegations.areTaken();
   }
 
-  public ShownAttributes attributes() {
+  public KernelAttributeCacheTracker attributes() {
     return attributes;
   }
 
-  public ShownNames names() {
+  public KernelDentryCacheTracker names() {
     return names;
   }
 
-  public ShownPages pages() {
+  public KernelPageCacheTracker pages() {
     return pages;
   }
 
-  public KernelSizes sizes() {
+  public KernelFileSizeTracker sizes() {
     return sizes;
   }
 
-  public DirectoryNames directories() {
+  public DirectoryNameIndex directories() {
     return directories;
   }
 
@@ -108,16 +110,18 @@ public final class KernelCache implements OuterCache {
    */
   @Override
   public CompletionStage<Void> lost(int partition) {
-    LongPredicate isThere = inode -> PartitionId.numberOf(inode) == partition;
+    LongPredicate isInPartition = inode -> PartitionId.numberOf(inode) == partition;
     List<CompletableFuture<Void>> dropped = new ArrayList<>();
-    attributes.inodes(isThere).forEach(inode -> attributes.recalled(inode).ifPresent(dropped::add));
-    pages.inodes(isThere).forEach(pages::recalled);
-    dropped.add(names.recalled(names.subjects(isThere), false));
+    attributes
+        .inodes(isInPartition)
+        .forEach(inode -> attributes.recalled(inode).ifPresent(dropped::add));
+    pages.inodes(isInPartition).forEach(pages::recalled);
+    dropped.add(names.recalled(names.subjects(isInPartition), false));
     return CompletableFuture.allOf(dropped.toArray(CompletableFuture<?>[]::new));
   }
 
   /** Returns the given future, and completes it at the deadline if it is still pending. */
-  static CompletableFuture<Void> until(CompletableFuture<Void> dropped, long nanos) {
+  static CompletableFuture<Void> completeBy(CompletableFuture<Void> dropped, long nanos) {
     long left = nanos - System.nanoTime();
     if (left <= 0) {
       dropped.complete(null);

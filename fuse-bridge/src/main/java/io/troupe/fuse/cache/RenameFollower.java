@@ -4,7 +4,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.DirectoryPage;
-import io.troupe.fuse.transport.Notifier;
+import io.troupe.fuse.transport.KernelNotifier;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -43,8 +43,8 @@ public final class RenameFollower {
       "p=$1; while IFS= read -r line; do p=\"$p$line\n\"; done; test -d \"$p$line\"";
 
   private final InodeFileSystem fs;
-  private final Notifier notifier;
-  private final DirectoryNames directories;
+  private final KernelNotifier notifier;
+  private final DirectoryNameIndex directories;
   private final ThreadPoolExecutor worker =
       new ThreadPoolExecutor(
           0,
@@ -55,7 +55,7 @@ public final class RenameFollower {
           Thread.ofPlatform().daemon().name("fuse-renames").factory());
   private volatile Optional<Path> mountPoint = Optional.empty();
 
-  RenameFollower(InodeFileSystem fs, Notifier notifier, DirectoryNames directories) {
+  RenameFollower(InodeFileSystem fs, KernelNotifier notifier, DirectoryNameIndex directories) {
     this.fs = fs;
     this.notifier = notifier;
     this.directories = directories;
@@ -72,7 +72,7 @@ public final class RenameFollower {
   /** Completes when the kernel has the directory's current name, or does not need it. */
   CompletableFuture<Void> follow(long inode) {
     // The kernel evicts an unused directory together with its name.
-    if (mountPoint.isPresent() && notifier.attributes(inode)) {
+    if (mountPoint.isPresent() && notifier.invalidateAttributes(inode)) {
       try {
         return CompletableFuture.runAsync(() -> relink(inode), worker)
             .exceptionally(failure -> null);
@@ -106,7 +106,7 @@ public final class RenameFollower {
     List<Name> names = new ArrayList<>();
     long at = inode;
     while (at != fs.root()) {
-      Optional<DirectoryNames.Entry> entry = entryOf(at);
+      Optional<DirectoryNameIndex.Entry> entry = entryOf(at);
       if (entry.isEmpty() || names.size() == MAX_DEPTH) {
         return Optional.empty();
       }
@@ -116,24 +116,24 @@ public final class RenameFollower {
     return Optional.of(names.reversed());
   }
 
-  private Optional<DirectoryNames.Entry> entryOf(long inode) {
+  private Optional<DirectoryNameIndex.Entry> entryOf(long inode) {
     return directories
         .of(inode)
         .filter(this::isCurrent)
         .or(() -> await(fs.readDirectory(inode, 0, 1)).flatMap(p -> search(p.parent(), inode)));
   }
 
-  private boolean isCurrent(DirectoryNames.Entry e) {
+  private boolean isCurrent(DirectoryNameIndex.Entry e) {
     return await(fs.lookup(e.parent(), e.name())).filter(a -> a.inode() == e.inode()).isPresent();
   }
 
-  private Optional<DirectoryNames.Entry> search(long parent, long inode) {
+  private Optional<DirectoryNameIndex.Entry> search(long parent, long inode) {
     long cookie = 0;
     for (int i = 0; i < MAX_PAGES; i++) {
       Optional<DirectoryPage> page = await(fs.readDirectory(parent, cookie, PAGE_ENTRIES));
       for (DirectoryEntry e : page.map(DirectoryPage::entries).orElse(List.of())) {
         if (e.attributes().inode() == inode) {
-          return Optional.of(new DirectoryNames.Entry(parent, e.name(), inode));
+          return Optional.of(new DirectoryNameIndex.Entry(parent, e.name(), inode));
         }
       }
       if (page.isEmpty() || page.get().last()) {

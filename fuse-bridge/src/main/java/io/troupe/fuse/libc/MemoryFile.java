@@ -11,7 +11,7 @@ public record MemoryFile(int fd) implements AutoCloseable {
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
 
   public static MemoryFile of(String label, byte[] content) throws IOException {
-    MemoryFile file = new MemoryFile(Children.memory(label));
+    MemoryFile file = new MemoryFile(ProcessSpawner.createMemfd(label));
     Files.setPosixFilePermissions(file.path(), PosixFilePermissions.fromString("rw-------"));
     Files.write(file.path(), content);
     return file;
@@ -39,6 +39,6 @@ public record MemoryFile(int fd) implements AutoCloseable {
 
   @Override
   public void close() {
-    Descriptors.close(fd);
+    FileDescriptorSyscalls.close(fd);
   }
 }

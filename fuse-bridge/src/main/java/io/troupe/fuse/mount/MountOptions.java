@@ -12,7 +12,7 @@ import java.util.Set;
  * @param restrictions the mount flags; nosuid and nodev always apply unless root mounts
  */
 public record MountOptions(
-    String source, Optional<Boolean> allowOther, Set<Restriction> restrictions) {
+    String source, Optional<Boolean> allowOther, Set<MountFlag> restrictions) {
   public MountOptions {
     restrictions = Set.copyOf(restrictions);
   }

@@ -1,7 +1,7 @@
 package io.troupe.fuse.mount;
 
-import io.troupe.fuse.libc.Mounts;
-import io.troupe.fuse.transport.DeviceChannel;
+import io.troupe.fuse.libc.MountSyscalls;
+import io.troupe.fuse.transport.FuseDeviceChannel;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -9,7 +9,7 @@ import java.nio.file.Path;
 public interface Mounter {
   /** Returns the implementation that the current user may use. */
   static Mounter ofThisUser() {
-    return Mounts.effectiveUser() == 0 ? new KernelMounter() : new HelperMounter();
+    return MountSyscalls.effectiveUser() == 0 ? new SyscallMounter() : new FusermountMounter();
   }
 
   /**
@@ -17,7 +17,7 @@ public interface Mounter {
    *
    * @throws MountException with a description of the cause
    */
-  DeviceChannel mount(Path directory, MountOptions options) throws IOException;
+  FuseDeviceChannel mount(Path directory, MountOptions options) throws IOException;
 
   /**
    * Unmounts.

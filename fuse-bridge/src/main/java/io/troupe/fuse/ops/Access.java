@@ -1,11 +1,11 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** ACCESS: the kernel checks permissions itself (default_permissions). */
-final class Access implements Operation {
+final class Access implements FuseOperation {
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     r.replyDone();
   }
 }

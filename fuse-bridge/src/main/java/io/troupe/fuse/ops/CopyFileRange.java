@@ -3,32 +3,32 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.errors.Errno;
 import io.troupe.fuse.protocol.CopyRangeIn;
 import io.troupe.fuse.protocol.WriteIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /**
  * COPY_FILE_RANGE: a server-side copy. After EOPNOTSUPP, the kernel falls back to reads and writes
  * for that call only.
  */
-final class CopyFileRange implements Operation {
-  private final Session session;
+final class CopyFileRange implements FuseOperation {
+  private final FuseSession session;
 
-  CopyFileRange(Session session) {
+  CopyFileRange(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     CopyRangeIn in = CopyRangeIn.read(r.memory(), r.body());
     // Only a WRITE request says whether setuid and setgid must be cleared.
     if (session
         .attributes()
         .last(in.toInode())
-        .filter(a -> !Arguments.isPrivileged(a.mode()))
+        .filter(a -> !FuseRequestArguments.isPrivileged(a.mode()))
         .isEmpty()) {
       r.fail(Errno.EOPNOTSUPP);
       return;
     }
-    r.answer(
+    r.replyWhenDone(
         session
             .fs()
             .copy(
@@ -46,7 +46,7 @@ final class CopyFileRange implements Operation {
                 .sizes()
                 .written(in.toInode(), request.pid(), in.toOffset(), end, false);
           }
-          WriteIn.writeReply(request.memory(), Request.REPLY_BODY, Math.toIntExact(copied));
+          WriteIn.writeReply(request.memory(), FuseRequest.REPLY_BODY, Math.toIntExact(copied));
           request.reply(WriteIn.REPLY_BYTES);
         });
   }

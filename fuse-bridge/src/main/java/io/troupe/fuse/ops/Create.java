@@ -5,31 +5,31 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.CreateIn;
 import io.troupe.fuse.protocol.OpenIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.succession.Memo;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** CREATE: atomically opens a regular file, creating it if it does not exist. */
-final class Create implements Operation {
+final class Create implements FuseOperation {
   private static final int ROOT = 0;
 
-  private final Session session;
-  private final Opening opening;
+  private final FuseSession session;
+  private final FileOpenSupport fileOpenSupport;
 
-  Create(Session session) {
+  Create(FuseSession session) {
     this.session = session;
-    opening = new Opening(session);
+    fileOpenSupport = new FileOpenSupport(session);
   }
 
   @Override
-  public void handle(Request r) {
-    Name name = Arguments.name(r, CreateIn.BYTES);
+  public void handle(FuseRequest r) {
+    Name name = FuseRequestArguments.name(r, CreateIn.BYTES);
     int flags = CreateIn.flags(r.memory(), r.body());
     int wanted = CreateIn.mode(r.memory(), r.body());
     int umask = CreateIn.umask(r.memory(), r.body());
-    int permissions = Arguments.permissions(wanted & ~umask);
+    int permissions = FuseRequestArguments.permissions(wanted & ~umask);
     boolean truncates = OpenIn.truncates(flags);
     // If the key maps the caller to another owner, the file's owner does not identify its creator.
     boolean mustBeNew = r.uid() != ROOT && !session.fs().ownsCreatedFiles(r.uid());
@@ -40,7 +40,7 @@ final class Create implements Operation {
                 r.nodeId(),
                 name,
                 permissions,
-                Arguments.maker(r, wanted, umask),
+                FuseRequestArguments.creator(r, wanted, umask),
                 OpenIn.isExclusive(flags) || mustBeNew,
                 false);
     if (!OpenIn.isExclusive(flags)) {
@@ -48,7 +48,7 @@ final class Create implements Operation {
       opened =
           mustBeNew
               ? opened.thenApply(Create::staleIfExists)
-              : opened.thenCompose(file -> unlessOfAnother(file, caller));
+              : opened.thenCompose(file -> staleIfOwnedByOther(file, caller));
     }
     if (truncates) {
       opened =
@@ -60,23 +60,24 @@ final class Create implements Operation {
     if (truncates
         && !OpenIn.isExclusive(flags)
         && CreateIn.killsPrivileges(r.memory(), r.body())
-        && !Arguments.isPrivileged(permissions)) {
-      Stranger stranger = Stranger.of(r);
-      opened = opened.thenCompose(file -> opening.withoutPrivileges(file, stranger));
+        && !FuseRequestArguments.isPrivileged(permissions)) {
+      SetGidClearingPolicy setGidClearingPolicy = SetGidClearingPolicy.of(r);
+      opened =
+          opened.thenCompose(file -> fileOpenSupport.clearPrivileges(file, setGidClearingPolicy));
     }
-    r.answer(opened, (request, file) -> reply(request, name, file, flags));
+    r.replyWhenDone(opened, (request, file) -> reply(request, name, file, flags));
   }
 
   /**
    * Fails with ESTALE if another user has created the file meanwhile. The kernel assumes that the
    * file is new and checks no permissions, so it must look the name up again and open it normally.
    */
-  private CompletionStage<Result<OpenedFile>> unlessOfAnother(
+  private CompletionStage<Result<OpenedFile>> staleIfOwnedByOther(
       Result<OpenedFile> opened, int caller) {
     return opened instanceof Result.Ok<OpenedFile>(OpenedFile file)
             && caller != ROOT
             && file.attributes().uid() != caller
-        ? opening.failed(file, Errno.ESTALE, "created by another user")
+        ? fileOpenSupport.releaseAndFail(file, Errno.ESTALE, "created by another user")
         : CompletableFuture.completedFuture(opened);
   }
 
@@ -91,15 +92,15 @@ final class Create implements Operation {
   private CompletionStage<Result<OpenedFile>> truncated(Result<OpenedFile> opened) {
     return opened instanceof Result.Ok<OpenedFile>(OpenedFile file)
             && file.attributes().sizeBytes() > 0
-        ? opening.truncated(file)
+        ? fileOpenSupport.truncated(file)
         : CompletableFuture.completedFuture(opened);
   }
 
-  private void reply(Request r, Name name, OpenedFile file, int flags) {
-    session.names().given(r.nodeId(), name, file.attributes());
+  private void reply(FuseRequest r, Name name, OpenedFile file, int flags) {
+    session.names().reported(r.nodeId(), name, file.attributes());
     if (OpenIn.isExclusive(flags)) {
-      session.newFiles().made(file.attributes().inode());
+      session.createdFiles().created(file.attributes().inode());
     }
-    opening.reply(r, name, file, flags);
+    fileOpenSupport.reply(r, name, file, flags);
   }
 }

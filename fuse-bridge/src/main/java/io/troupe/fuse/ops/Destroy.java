@@ -1,11 +1,11 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** DESTROY: the last request of some mounts; the channel ends after it. */
-final class Destroy implements Operation {
+final class Destroy implements FuseOperation {
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     r.replyDone();
   }
 }

@@ -4,7 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.fuse.protocol.FallocateIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -14,23 +14,23 @@ import java.util.concurrent.CompletionStage;
  * write a byte to each block, one request at a time. No space is reserved, so a zeroed range is a
  * hole.
  */
-final class Fallocate implements Operation {
+final class Fallocate implements FuseOperation {
   private static final int ROOT = 0;
-  private static final int TAKES_CONTENT = FallocateIn.PUNCH_HOLE | FallocateIn.ZERO_RANGE;
+  private static final int ZEROING_FLAGS = FallocateIn.PUNCH_HOLE | FallocateIn.ZERO_RANGE;
 
-  private final Session session;
+  private final FuseSession session;
 
-  Fallocate(Session session) {
+  Fallocate(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     MemorySegment m = r.memory();
     long body = r.body();
     int mode = FallocateIn.mode(m, body);
-    int takes = mode & TAKES_CONTENT;
-    if ((mode & ~(TAKES_CONTENT | FallocateIn.KEEP_SIZE)) != 0 || takes == TAKES_CONTENT) {
+    int zeroing = mode & ZEROING_FLAGS;
+    if ((mode & ~(ZEROING_FLAGS | FallocateIn.KEEP_SIZE)) != 0 || zeroing == ZEROING_FLAGS) {
       r.fail(Errno.EOPNOTSUPP);
       return;
     }
@@ -38,27 +38,27 @@ final class Fallocate implements Operation {
     long handle = FallocateIn.handle(m, body);
     long offset = FallocateIn.offset(m, body);
     long length = FallocateIn.length(m, body);
-    boolean keepsSize = (mode & FallocateIn.KEEP_SIZE) != 0 || takes == FallocateIn.PUNCH_HOLE;
-    boolean kills = r.uid() != ROOT; // like WRITE, which has a flag for this
-    CompletionStage<Result<Done>> reached =
-        takes != 0 && keepsSize
+    boolean keepsSize = (mode & FallocateIn.KEEP_SIZE) != 0 || zeroing == FallocateIn.PUNCH_HOLE;
+    boolean killsPrivileges = r.uid() != ROOT; // like WRITE, which has a flag for this
+    CompletionStage<Result<Done>> allocated =
+        zeroing != 0 && keepsSize
             ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
-            : session.fs().allocate(handle, offset, length, keepsSize, kills);
-    r.answer(
-        takes == 0
-            ? reached
-            : reached.thenCompose(
+            : session.fs().allocate(handle, offset, length, keepsSize, killsPrivileges);
+    r.replyWhenDone(
+        zeroing == 0
+            ? allocated
+            : allocated.thenCompose(
                 done ->
                     done instanceof Result.Failed<Done>
                         ? CompletableFuture.completedFuture(done)
-                        : session.fs().punch(handle, offset, length, kills)),
+                        : session.fs().punch(handle, offset, length, killsPrivileges)),
         (request, done) -> {
-          session.bequest().written(handle);
+          session.handover().written(handle);
           if (!keepsSize) {
             session.attributes().written(inode, offset + length);
             session.kernel().sizes().written(inode, request.pid(), offset, offset + length, false);
           }
-          if (kills && session.attributes().withoutPrivileges(inode, false)) {
+          if (killsPrivileges && session.attributes().clearPrivileges(inode, false)) {
             request.invalidateAttributes(inode);
           }
           request.replyDone();

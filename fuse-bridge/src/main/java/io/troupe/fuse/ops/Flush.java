@@ -4,20 +4,20 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.fuse.protocol.HandleIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** FLUSH: close(2) of a descriptor; its data is synced as the volume's durability requires. */
-final class Flush implements Operation {
-  private final Session session;
+final class Flush implements FuseOperation {
+  private final FuseSession session;
 
-  Flush(Session session) {
+  Flush(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     long inode = r.nodeId();
     LockOwner owner = new LockOwner(0, HandleIn.lockOwner(r.memory(), r.body()), false);
     CompletionStage<Result<Done>> flushed =
@@ -27,17 +27,17 @@ final class Flush implements Operation {
     CompletionStage<Void> dropped =
         session.kernel().isCoherent()
             ? CompletableFuture.completedFuture(null)
-            : session.pageDrops().dropped(inode);
+            : session.pageInvalidator().whenDropped(inode);
     // Unlock after the flush, so that the next lock holder sees the data.
-    r.answer(
+    r.replyWhenDone(
         flushed
             .thenCombine(dropped, (result, none) -> result)
             .thenCompose(
                 result ->
                     session
-                        .bequest()
+                        .handover()
                         .unlock(inode, owner, 0, Long.MAX_VALUE)
                         .thenApply(x -> result)),
-        Replies.DONE);
+        FuseReplyWriter.DONE);
   }
 }

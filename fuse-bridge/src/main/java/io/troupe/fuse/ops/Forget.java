@@ -1,20 +1,20 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /**
  * FORGET: the kernel has evicted an inode. Lookup counts are not tracked, because only open handles
  * keep an unlinked file alive.
  */
-final class Forget implements Operation {
-  private final Session session;
+final class Forget implements FuseOperation {
+  private final FuseSession session;
 
-  Forget(Session session) {
+  Forget(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     session.forgotten(r.nodeId());
     r.noReply();
   }

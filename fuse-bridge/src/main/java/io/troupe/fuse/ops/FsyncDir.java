@@ -1,17 +1,17 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** FSYNCDIR: fsync(2) of a directory. */
-final class FsyncDir implements Operation {
-  private final Session session;
+final class FsyncDir implements FuseOperation {
+  private final FuseSession session;
 
-  FsyncDir(Session session) {
+  FsyncDir(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
-    r.answer(session.fs().fsyncDirectory(r.nodeId()), Replies.DONE);
+  public void handle(FuseRequest r) {
+    r.replyWhenDone(session.fs().fsyncDirectory(r.nodeId()), FuseReplyWriter.DONE);
   }
 }

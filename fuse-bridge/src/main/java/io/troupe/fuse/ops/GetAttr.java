@@ -4,38 +4,38 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.fuse.protocol.GetAttrIn;
-import io.troupe.fuse.protocol.Validity;
-import io.troupe.fuse.transport.Answer;
-import io.troupe.fuse.transport.Later;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.protocol.KernelCacheTimeout;
+import io.troupe.fuse.transport.DeferredFuseReply;
+import io.troupe.fuse.transport.FuseReplySender;
+import io.troupe.fuse.transport.FuseRequest;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** GETATTR and STATX: attributes of an inode. */
-final class GetAttr implements Operation {
-  private final Session session;
-  private final Replies.Form form;
-  private final Answer<Attributes> attributes;
+final class GetAttr implements FuseOperation {
+  private final FuseSession session;
+  private final FuseReplyWriter.AttributeFormat form;
+  private final FuseReplySender<Attributes> attributes;
 
-  GetAttr(Session session, Replies.Form form) {
+  GetAttr(FuseSession session, FuseReplyWriter.AttributeFormat form) {
     this.session = session;
     this.form = form;
-    this.attributes = Replies.attributes(session, form);
+    this.attributes = FuseReplyWriter.attributes(session, form);
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     long inode = r.nodeId();
-    if (session.pageDrops().isDropping(inode)) {
-      behindDrop(r);
+    if (session.pageInvalidator().isDropping(inode)) {
+      replyAfterPageDrop(r);
     } else {
-      r.answer(find(inode), this::answer);
+      r.replyWhenDone(find(inode), this::answer);
     }
   }
 
-  private void answer(Request r, Attributes found) {
-    if (session.pageDrops().isDropping(found.inode())) {
-      behindDrop(r);
+  private void answer(FuseRequest r, Attributes found) {
+    if (session.pageInvalidator().isDropping(found.inode())) {
+      replyAfterPageDrop(r);
       return;
     }
     Optional<CompletionStage<Void>> raised =
@@ -44,36 +44,38 @@ final class GetAttr implements Operation {
       attributes.send(r, found);
       return;
     }
-    Later later = r.later();
+    DeferredFuseReply deferredFuseReply = r.deferReply();
     r.noReply();
-    replyAfter(raised, later, Result.ok(found));
+    replyAfter(raised, deferredFuseReply, Result.ok(found));
   }
 
-  private static boolean isStat(Request r) {
+  private static boolean isStat(FuseRequest r) {
     return !GetAttrIn.hasHandle(r.memory(), r.body());
   }
 
   private void replyAfter(
-      Optional<CompletionStage<Void>> raised, Later later, Result<Attributes> found) {
+      Optional<CompletionStage<Void>> raised,
+      DeferredFuseReply deferredFuseReply,
+      Result<Attributes> found) {
     if (raised.isPresent()) {
-      var unused = raised.get().whenComplete((none, failure) -> reply(later, found));
+      var unused = raised.get().whenComplete((none, failure) -> reply(deferredFuseReply, found));
     } else {
-      reply(later, found);
+      reply(deferredFuseReply, found);
     }
   }
 
-  private void behindDrop(Request r) {
+  private void replyAfterPageDrop(FuseRequest r) {
     long inode = r.nodeId();
     int thread = r.pid();
     boolean isStat = isStat(r);
     // A following read must not see stale pages. Free the buffer, because the drop may depend on
     // other requests.
-    Later later = r.later();
+    DeferredFuseReply deferredFuseReply = r.deferReply();
     r.noReply();
     var unused =
         session
-            .pageDrops()
-            .dropped(inode)
+            .pageInvalidator()
+            .whenDropped(inode)
             .thenCompose(none -> find(inode))
             .exceptionally(failure -> Result.failed(Errno.EIO))
             .thenAccept(
@@ -82,7 +84,7 @@ final class GetAttr implements Operation {
                         found instanceof Result.Ok<Attributes>(Attributes a)
                             ? session.kernel().sizes().raise(a, thread, isStat)
                             : Optional.empty(),
-                        later,
+                        deferredFuseReply,
                         found));
   }
 
@@ -90,17 +92,19 @@ final class GetAttr implements Operation {
     return session
         .fs()
         .getAttributes(inode)
-        .thenApply(found -> session.removed().answer(inode, found, Result::ok))
-        .thenCompose(session.spaceTaken()::learn);
+        .thenApply(found -> session.removed().withFallback(inode, found, Result::ok))
+        .thenCompose(session.allocatedSizes()::load);
   }
 
-  private void reply(Later later, Result<Attributes> found) {
+  private void reply(DeferredFuseReply deferredFuseReply, Result<Attributes> found) {
     switch (found) {
       case Result.Ok<Attributes>(Attributes a) ->
-          later.reply(
-              form.bytes(), (m, at) -> Replies.write(session, form, m, at, a, () -> Validity.NONE));
+          deferredFuseReply.reply(
+              form.bytes(),
+              (m, at) ->
+                  FuseReplyWriter.write(session, form, m, at, a, () -> KernelCacheTimeout.NONE));
       case Result.Failed<Attributes> f ->
-          later.fail(f.errno() == Errno.ENOENT ? Errno.ESTALE : f.errno());
+          deferredFuseReply.fail(f.errno() == Errno.ENOENT ? Errno.ESTALE : f.errno());
     }
   }
 }

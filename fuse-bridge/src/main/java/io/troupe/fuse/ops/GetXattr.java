@@ -5,74 +5,77 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.XattrIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /** GETXATTR: an extended attribute, or its size. */
-final class GetXattr implements Operation {
-  private final Session session;
+final class GetXattr implements FuseOperation {
+  private final FuseSession session;
 
-  GetXattr(Session session) {
+  GetXattr(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     Name name = XattrNames.read(r, XattrIn.GET_BYTES);
     long inode = r.nodeId();
-    int room = XattrIn.size(r.memory(), r.body());
+    int capacity = XattrIn.size(r.memory(), r.body());
     if (name.equals(XattrNames.INFO)) {
-      r.answer(
+      r.replyWhenDone(
           session.fs().describe(r.nodeId()),
-          (request, text) -> Replies.xattr(request, text.getBytes(StandardCharsets.UTF_8), room));
+          (request, text) ->
+              FuseReplyWriter.xattr(request, text.getBytes(StandardCharsets.UTF_8), capacity));
     } else if (name.equals(XattrNames.SERVER) || XattrNames.isRemount(name)) {
       session
-          .bequest()
+          .handover()
           .attribute(name, r.uid())
           .ifPresentOrElse(
-              text -> Replies.xattr(r, text.getBytes(StandardCharsets.UTF_8), room),
+              text -> FuseReplyWriter.xattr(r, text.getBytes(StandardCharsets.UTF_8), capacity),
               () -> r.fail(Errno.ENODATA));
-    } else if (name.equals(NewFiles.CAPABILITIES)
+    } else if (name.equals(RecentlyCreatedFileCache.CAPABILITIES)
         && !session.kernel().isCoherent()
-        && session.newFiles().hasNoCapabilities(r.nodeId())) {
+        && session.createdFiles().hasNoCapabilities(r.nodeId())) {
       r.fail(Errno.ENODATA);
-    } else if (name.equals(PlainInodes.ACL)) {
-      acl(r, room);
+    } else if (name.equals(NegativeAclCache.ACL)) {
+      acl(r, capacity);
     } else {
-      r.answer(
+      r.replyWhenDone(
           session
               .fs()
               .getXattr(inode, name)
               .thenApply(
                   found ->
-                      session.removed().answer(inode, found, kept -> Result.failed(Errno.ENODATA))),
-          (request, value) -> Replies.xattr(request, value, room));
+                      session
+                          .removed()
+                          .withFallback(inode, found, kept -> Result.failed(Errno.ENODATA))),
+          (request, value) -> FuseReplyWriter.xattr(request, value, capacity));
     }
   }
 
-  private void acl(Request r, int room) {
+  private void acl(FuseRequest r, int capacity) {
     long inode = r.nodeId();
     Optional<Attributes> now = session.attributes().last(inode);
     if (session.kernel().isCoherent()) {
-      session.kernel().attributes().givesAcl(inode);
-    } else if (session.plainInodes().isOne(now)) {
+      session.kernel().attributes().markAclCached(inode);
+    } else if (session.negativeAcls().hasNoAcl(now)) {
       r.fail(Errno.ENODATA);
       return;
     }
-    r.answer(
+    r.replyWhenDone(
         session
             .fs()
-            .getXattr(inode, PlainInodes.ACL)
+            .getXattr(inode, NegativeAclCache.ACL)
             .thenApply(
                 found -> {
                   if (found instanceof Result.Failed<byte[]> f && f.errno() == Errno.ENODATA) {
-                    session.plainInodes().found(now);
+                    session.negativeAcls().recordNoAcl(now);
                   }
                   return session
                       .removed()
-                      .answer(inode, found, kept -> Result.failed(Errno.ENODATA));
+                      .withFallback(inode, found, kept -> Result.failed(Errno.ENODATA));
                 }),
-        (request, value) -> Replies.xattr(request, value, room));
+        (request, value) -> FuseReplyWriter.xattr(request, value, capacity));
   }
 }

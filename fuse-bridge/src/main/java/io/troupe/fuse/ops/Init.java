@@ -1,16 +1,16 @@
 package io.troupe.fuse.ops;
 
 import io.troupe.actors.errors.Errno;
-import io.troupe.fuse.libc.Pages;
+import io.troupe.fuse.libc.MmapAllocator;
 import io.troupe.fuse.protocol.InitFlags;
 import io.troupe.fuse.protocol.InitIn;
 import io.troupe.fuse.protocol.InitOut;
-import io.troupe.fuse.transport.Request;
-import io.troupe.fuse.transport.RequestPool;
+import io.troupe.fuse.transport.FuseRequest;
+import io.troupe.fuse.transport.FuseRequestPool;
 import java.util.Optional;
 
 /** INIT: the first request of a mount; kernel and server agree on version, flags and sizes. */
-final class Init implements Operation {
+final class Init implements FuseOperation {
   private static final int MAJOR = 7;
 
   /** The version whose layouts we write. */
@@ -22,7 +22,7 @@ final class Init implements Operation {
   // Asynchronous requests (read-ahead, direct I/O). At this limit the kernel holds back the reads
   // of all files, so it has to exceed what waits for an offline OSD. It is half of the request
   // pool's reserve, which leaves buffers for other operations.
-  private static final int MAX_BACKGROUND = Math.max(64, RequestPool.RESERVE / 2);
+  private static final int MAX_BACKGROUND = Math.max(64, FuseRequestPool.RESERVE / 2);
 
   // From here on the kernel skips read-ahead that no program waits for.
   private static final int CONGESTION = 48;
@@ -30,7 +30,7 @@ final class Init implements Operation {
   // PARALLEL_DIROPS doubles parallel lookups in one directory; without HANDLE_KILLPRIV_V2 every
   // WRITE
   // costs a GETXATTR of security.capability.
-  private static final long WANTED =
+  private static final long REQUESTED_FLAGS =
       InitFlags.ASYNC_READ
           | InitFlags.POSIX_LOCKS
           | InitFlags.ATOMIC_O_TRUNC
@@ -59,12 +59,13 @@ final class Init implements Operation {
   private volatile long agreed;
   private volatile boolean done;
 
-  Init(Caching caching) {
-    wanted = WANTED | (caching.dropChangedPages() ? InitFlags.AUTO_INVAL_DATA : 0);
+  Init(KernelCachePolicy kernelCachePolicy) {
+    wanted =
+        REQUESTED_FLAGS | (kernelCachePolicy.dropChangedPages() ? InitFlags.AUTO_INVAL_DATA : 0);
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     InitIn in = InitIn.read(r.memory(), r.body(), (int) (r.end() - r.body()));
     offer = Optional.of(in);
     if (in.major() < MAJOR || (in.major() == MAJOR && in.minor() < OLDEST_MINOR)) {
@@ -77,26 +78,26 @@ final class Init implements Operation {
     new InitOut(
             MAJOR,
             Math.min(MINOR, done ? in.minor() : MINOR),
-            Math.max(in.maxReadAheadBytes(), Request.MAX_PAYLOAD_BYTES),
+            Math.max(in.maxReadAheadBytes(), FuseRequest.MAX_PAYLOAD_BYTES),
             agreed,
             MAX_BACKGROUND,
             CONGESTION,
-            Request.MAX_PAYLOAD_BYTES,
-            Math.max(1, Request.MAX_PAYLOAD_BYTES / Pages.ofKernel()))
-        .write(r.memory(), Request.REPLY_BODY);
+            FuseRequest.MAX_PAYLOAD_BYTES,
+            Math.max(1, FuseRequest.MAX_PAYLOAD_BYTES / MmapAllocator.kernelPageBytes()))
+        .write(r.memory(), FuseRequest.REPLY_BODY);
     r.reply(InitOut.BYTES);
   }
 
-  /** Returns the kernel's offer, for {@link #wasDone}. Valid only after INIT. */
+  /** Returns the kernel's offer, for {@link #restore}. Valid only after INIT. */
   InitIn offer() {
     InitIn in = offer.orElseThrow();
-    long mark = agreed(InitFlags.DIRECT_IO_ALLOW_MMAP) ? ACCEPTED_MMAP : 0;
+    long mark = hasNegotiated(InitFlags.DIRECT_IO_ALLOW_MMAP) ? ACCEPTED_MMAP : 0;
     return new InitIn(
         in.major(), in.minor(), in.maxReadAheadBytes(), (in.flags() & ~ACCEPTED_MMAP) | mark);
   }
 
   /** Restores the negotiation from the {@link #offer} that an earlier process has recorded. */
-  void wasDone(int minor, long flags) {
+  void restore(int minor, long flags) {
     offer = Optional.of(new InitIn(MAJOR, minor, 0, flags));
     long declined = (flags & ACCEPTED_MMAP) == 0 ? InitFlags.DIRECT_IO_ALLOW_MMAP : 0;
     agreed = wanted & flags & ~declined;
@@ -108,7 +109,7 @@ final class Init implements Operation {
     return done;
   }
 
-  boolean agreed(long flag) {
+  boolean hasNegotiated(long flag) {
     return (agreed & flag) != 0;
   }
 

@@ -1,7 +1,7 @@
 package io.troupe.fuse.ops;
 
 import io.troupe.fuse.protocol.InterruptIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /**
  * INTERRUPT: a waiting caller has received a signal. Only lock waits are cancelled. Other requests
@@ -9,15 +9,15 @@ import io.troupe.fuse.transport.Request;
  * undone, and programs do not expect EINTR from files. (SA_RESTART would not help, because the
  * kernel passes the error number on unchanged.)
  */
-final class Interrupt implements Operation {
-  private final Session session;
+final class Interrupt implements FuseOperation {
+  private final FuseSession session;
 
-  Interrupt(Session session) {
+  Interrupt(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     session.locking().interrupt(InterruptIn.unique(r.memory(), r.body()));
     r.noReply();
   }

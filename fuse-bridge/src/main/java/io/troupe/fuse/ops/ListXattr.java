@@ -3,34 +3,35 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.XattrIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import java.util.List;
 
 /** LISTXATTR: names of extended attributes, or the size of the list. */
-final class ListXattr implements Operation {
-  private final Session session;
+final class ListXattr implements FuseOperation {
+  private final FuseSession session;
 
-  ListXattr(Session session) {
+  ListXattr(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     long inode = r.nodeId();
     int uid = r.uid();
-    int room = XattrIn.size(r.memory(), r.body());
-    r.answer(
+    int capacity = XattrIn.size(r.memory(), r.body());
+    r.replyWhenDone(
         session
             .fs()
             .listXattrs(inode)
             .thenApply(
-                found -> session.removed().answer(inode, found, kept -> Result.ok(List.of()))),
-        (request, names) -> Replies.xattr(request, terminated(names, uid), room));
+                found ->
+                    session.removed().withFallback(inode, found, kept -> Result.ok(List.of()))),
+        (request, names) -> FuseReplyWriter.xattr(request, encodeNames(names, uid), capacity));
   }
 
   /** Concatenates the names that the user may see, each terminated by NUL. */
-  private static byte[] terminated(List<Name> all, int uid) {
-    List<Name> names = all.stream().filter(n -> XattrNames.isShownTo(uid, n)).toList();
+  private static byte[] encodeNames(List<Name> all, int uid) {
+    List<Name> names = all.stream().filter(n -> XattrNames.isVisibleTo(uid, n)).toList();
     int length = 0;
     for (Name name : names) {
       length += name.length() + 1;

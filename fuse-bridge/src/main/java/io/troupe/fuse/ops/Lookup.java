@@ -5,31 +5,31 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.EntryOut;
-import io.troupe.fuse.protocol.Validity;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.protocol.KernelCacheTimeout;
+import io.troupe.fuse.transport.FuseRequest;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** LOOKUP: resolves a name in a directory. */
-final class Lookup implements Operation {
+final class Lookup implements FuseOperation {
   private static final Name SELF = Name.of(".");
 
-  private final Session session;
+  private final FuseSession session;
 
-  Lookup(Session session) {
+  Lookup(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
-    Name name = Arguments.name(r, 0);
+  public void handle(FuseRequest r) {
+    Name name = FuseRequestArguments.name(r, 0);
     // To resolve a saved inode number, as for an NFS server, the kernel looks up "." in an inode of
     // any type.
     CompletionStage<Result<Attributes>> found =
         name.equals(SELF)
             ? session.fs().getAttributes(r.nodeId())
-            : session.heldOpens().lookup(r.pid(), r.nodeId(), name);
-    r.answer(
+            : session.preopener().lookup(r.pid(), r.nodeId(), name);
+    r.replyWhenDone(
         found.thenApply(Lookup::presence),
         (request, presence) -> replyPresence(request, name, presence));
   }
@@ -43,20 +43,20 @@ final class Lookup implements Operation {
     };
   }
 
-  private void replyPresence(Request r, Name name, Optional<Attributes> found) {
+  private void replyPresence(FuseRequest r, Name name, Optional<Attributes> found) {
     if (found.isPresent()) {
-      Replies.entry(session, name).send(r, found.get());
+      FuseReplyWriter.entry(session, name).send(r, found.get());
     } else {
       session.kernel().names().resolved(r.nodeId(), name, 0);
-      Validity valid =
+      KernelCacheTimeout valid =
           session.kernel().isCoherent()
-              ? session.kernel().names().give(r.nodeId(), name, 0)
-              : session.caching().absentEntries();
+              ? session.kernel().names().grant(r.nodeId(), name, 0)
+              : session.cachePolicy().absentEntries();
       if (valid.isNone()) {
         r.fail(Errno.ENOENT);
         return;
       }
-      EntryOut.writeAbsent(r.memory(), Request.REPLY_BODY, valid);
+      EntryOut.writeNegative(r.memory(), FuseRequest.REPLY_BODY, valid);
       r.reply(EntryOut.BYTES);
     }
   }

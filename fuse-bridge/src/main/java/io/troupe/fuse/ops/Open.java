@@ -1,12 +1,12 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.actors.access.Rights;
+import io.troupe.actors.access.AccessBits;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.fuse.protocol.OpenIn;
 import io.troupe.fuse.protocol.OpenOut;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.succession.Memo;
 import java.util.Optional;
@@ -14,17 +14,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** OPEN: opens a regular file, and truncates it in the same request for O_TRUNC. */
-final class Open implements Operation {
-  private final Session session;
-  private final Opening opening;
+final class Open implements FuseOperation {
+  private final FuseSession session;
+  private final FileOpenSupport fileOpenSupport;
 
-  Open(Session session) {
+  Open(FuseSession session) {
     this.session = session;
-    opening = new Opening(session);
+    fileOpenSupport = new FileOpenSupport(session);
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     int flags = OpenIn.flags(r.memory(), r.body());
     boolean truncates = OpenIn.truncates(flags);
     int thread = r.pid();
@@ -41,54 +41,55 @@ final class Open implements Operation {
       opened = opened.thenCompose(file -> memo.during(() -> truncated(file)));
     }
     if (truncates && OpenIn.killsPrivileges(r.memory(), r.body())) {
-      Stranger caller = Stranger.of(r);
-      opened = opened.thenCompose(file -> opening.withoutPrivileges(file, caller));
+      SetGidClearingPolicy caller = SetGidClearingPolicy.of(r);
+      opened = opened.thenCompose(file -> fileOpenSupport.clearPrivileges(file, caller));
     }
-    r.answer(opened, (request, file) -> reply(request, file, flags));
+    r.replyWhenDone(opened, (request, file) -> reply(request, file, flags));
   }
 
   private static int rights(int flags) {
-    int read = OpenIn.isReadOnly(flags) || OpenIn.isReadWrite(flags) ? Rights.READ : 0;
-    return OpenIn.isReadOnly(flags) && !OpenIn.truncates(flags) ? read : read | Rights.WRITE;
+    int read = OpenIn.isReadOnly(flags) || OpenIn.isReadWrite(flags) ? AccessBits.READ : 0;
+    return OpenIn.isReadOnly(flags) && !OpenIn.truncates(flags) ? read : read | AccessBits.WRITE;
   }
 
   private CompletionStage<Result<OpenedFile>> open(long inode, int thread) {
-    Optional<OpenedFile> held = session.heldOpens().take(thread, inode);
+    Optional<OpenedFile> held = session.preopener().take(thread, inode);
     return held.isPresent()
-        ? opening.asItIsNow(held.get())
+        ? fileOpenSupport.refreshAttributes(held.get())
         : session.fs().open(inode, false).thenCompose(file -> unlessStale(file, thread));
   }
 
   private CompletionStage<Result<OpenedFile>> unlessStale(Result<OpenedFile> opened, int thread) {
     return opened instanceof Result.Ok<OpenedFile>(OpenedFile file)
             && session.isStale(file.attributes(), thread)
-        ? opening.failed(file, Errno.ESTALE, "")
+        ? fileOpenSupport.releaseAndFail(file, Errno.ESTALE, "")
         : CompletableFuture.completedFuture(opened);
   }
 
   /** Truncates the file. This must follow the check that the inode is not stale. */
   private CompletionStage<Result<OpenedFile>> truncated(Result<OpenedFile> opened) {
     return opened instanceof Result.Ok<OpenedFile>(OpenedFile file)
-        ? opening.truncated(file)
+        ? fileOpenSupport.truncated(file)
         : CompletableFuture.completedFuture(opened);
   }
 
-  private void reply(Request r, OpenedFile file, int flags) {
-    boolean isRead = OpenIn.marksAccess(flags) && session.accessTimes().read(file.attributes());
-    boolean hasOld =
+  private void reply(FuseRequest r, OpenedFile file, int flags) {
+    boolean isRead =
+        OpenIn.updatesAccessTime(flags) && session.accessTimes().onRead(file.attributes());
+    boolean hasStaleAttributes =
         session.kernel().isCoherent()
             ? isRead && session.kernel().attributes().areValid(r.nodeId())
-            : isRead || !session.attributes().isWhatWasGiven(file.attributes());
-    if (hasOld) {
+            : isRead || !session.attributes().matchesReported(file.attributes());
+    if (hasStaleAttributes) {
       r.invalidateAttributes(r.nodeId());
     }
-    int granted = opening.enter(r, file, flags);
+    int granted = fileOpenSupport.register(r, file, flags);
     if ((granted & OpenOut.KEEP_CACHE) == 0 && OpenIn.isReadOnly(flags) && fillPages(r, file)) {
       granted |= OpenOut.KEEP_CACHE;
     }
-    OpenOut.write(r.memory(), Request.REPLY_BODY, file.handle(), granted);
+    OpenOut.write(r.memory(), FuseRequest.REPLY_BODY, file.handle(), granted);
     if (!r.reply(OpenOut.BYTES)) {
-      opening.takeBack(file);
+      fileOpenSupport.releaseUndelivered(file);
     }
   }
 
@@ -96,13 +97,13 @@ final class Open implements Operation {
    * Gives prefetched content to the kernel, which saves the READ. The kernel must know the current
    * size, or old pages beyond the end of the file would stay.
    */
-  private boolean fillPages(Request r, OpenedFile file) {
+  private boolean fillPages(FuseRequest r, OpenedFile file) {
     long inode = file.attributes().inode();
-    return session.caching().keepPages()
-        && session.caching().dropChangedPages()
+    return session.cachePolicy().keepPages()
+        && session.cachePolicy().dropChangedPages()
         && session.init().storesPagesSafely()
         && session.kernel().attributes().areValid(inode)
-        && session.attributes().isWhatWasGiven(file.attributes())
+        && session.attributes().matchesReported(file.attributes())
         && session
             .kernel()
             .pages()

@@ -2,33 +2,33 @@ package io.troupe.fuse.ops;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.fuse.protocol.ReadIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
 
 /** READ: reads directly into the reply buffer. */
-final class Read implements Operation {
-  private final Session session;
+final class Read implements FuseOperation {
+  private final FuseSession session;
 
-  Read(Session session) {
+  Read(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     long handle = ReadIn.handle(r.memory(), r.body());
     long offset = ReadIn.offset(r.memory(), r.body());
     int size = ReadIn.size(r.memory(), r.body());
-    if (size < 0 || size > Request.MAX_PAYLOAD_BYTES) {
+    if (size < 0 || size > FuseRequest.MAX_PAYLOAD_BYTES) {
       r.fail(Errno.EIO); // the kernel would treat a short read as end of file
       return;
     }
-    MemorySegment destination = r.memory().asSlice(Request.REPLY_BODY, size);
-    r.answer(
+    MemorySegment destination = r.memory().asSlice(FuseRequest.REPLY_BODY, size);
+    r.replyWhenDone(
         session
             .kernel()
             .pages()
-            .reading(r.nodeId(), () -> session.fs().read(handle, offset, destination)),
+            .trackRead(r.nodeId(), () -> session.fs().read(handle, offset, destination)),
         (request, read) -> request.reply(Objects.checkIndex(read, size + 1)));
   }
 }

@@ -1,17 +1,17 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** READDIR: names of a directory. */
-final class ReadDir implements Operation {
-  private final Listing listing;
+final class ReadDir implements FuseOperation {
+  private final ReadDirHandler readDirHandler;
 
-  ReadDir(Session session) {
-    listing = new Listing(session, false);
+  ReadDir(FuseSession session) {
+    readDirHandler = new ReadDirHandler(session, false);
   }
 
   @Override
-  public void handle(Request r) {
-    listing.handle(r);
+  public void handle(FuseRequest r) {
+    readDirHandler.handle(r);
   }
 }

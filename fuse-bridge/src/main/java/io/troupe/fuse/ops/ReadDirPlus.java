@@ -1,17 +1,17 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** READDIRPLUS: names and attributes, which saves a lookup of each. */
-final class ReadDirPlus implements Operation {
-  private final Listing listing;
+final class ReadDirPlus implements FuseOperation {
+  private final ReadDirHandler readDirHandler;
 
-  ReadDirPlus(Session session) {
-    listing = new Listing(session, true);
+  ReadDirPlus(FuseSession session) {
+    readDirHandler = new ReadDirHandler(session, true);
   }
 
   @Override
-  public void handle(Request r) {
-    listing.handle(r);
+  public void handle(FuseRequest r) {
+    readDirHandler.handle(r);
   }
 }

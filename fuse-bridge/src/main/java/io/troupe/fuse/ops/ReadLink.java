@@ -1,17 +1,17 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** READLINK: the target of a symbolic link. */
-final class ReadLink implements Operation {
-  private final Session session;
+final class ReadLink implements FuseOperation {
+  private final FuseSession session;
 
-  ReadLink(Session session) {
+  ReadLink(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
-    r.answer(session.fs().readLink(r.nodeId()), Replies::bytes);
+  public void handle(FuseRequest r) {
+    r.replyWhenDone(session.fs().readLink(r.nodeId()), FuseReplyWriter::bytes);
   }
 }

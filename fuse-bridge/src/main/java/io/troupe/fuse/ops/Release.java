@@ -1,20 +1,20 @@
 package io.troupe.fuse.ops;
 
 import io.troupe.fuse.protocol.HandleIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** RELEASE: the last reference to a handle is gone. No application sees the result. */
-final class Release implements Operation {
-  private final Session session;
+final class Release implements FuseOperation {
+  private final FuseSession session;
 
-  Release(Session session) {
+  Release(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     long handle = HandleIn.handle(r.memory(), r.body());
     session.pages().released(r.nodeId(), handle);
-    r.answer(session.release(r.nodeId(), handle), Replies.DONE);
+    r.replyWhenDone(session.release(r.nodeId(), handle), FuseReplyWriter.DONE);
   }
 }

@@ -1,11 +1,11 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** RELEASEDIR: see {@link OpenDir}. */
-final class ReleaseDir implements Operation {
+final class ReleaseDir implements FuseOperation {
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     r.replyDone();
   }
 }

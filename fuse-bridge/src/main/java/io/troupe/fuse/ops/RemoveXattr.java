@@ -1,17 +1,18 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** REMOVEXATTR: removes an extended attribute. */
-final class RemoveXattr implements Operation {
-  private final Session session;
+final class RemoveXattr implements FuseOperation {
+  private final FuseSession session;
 
-  RemoveXattr(Session session) {
+  RemoveXattr(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
-    r.answer(session.fs().removeXattr(r.nodeId(), XattrNames.readForChange(r, 0)), Replies.DONE);
+  public void handle(FuseRequest r) {
+    r.replyWhenDone(
+        session.fs().removeXattr(r.nodeId(), XattrNames.readForChange(r, 0)), FuseReplyWriter.DONE);
   }
 }

@@ -1,21 +1,21 @@
 package io.troupe.fuse.ops;
 
 import io.troupe.actors.fs.Name;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** RMDIR: removes an empty directory. */
-final class RmDir implements Operation {
-  private final Session session;
-  private final Removing removing;
+final class RmDir implements FuseOperation {
+  private final FuseSession session;
+  private final EntryRemovalSupport entryRemovalSupport;
 
-  RmDir(Session session) {
+  RmDir(FuseSession session) {
     this.session = session;
-    removing = new Removing(session);
+    entryRemovalSupport = new EntryRemovalSupport(session);
   }
 
   @Override
-  public void handle(Request r) {
-    Name name = Arguments.name(r, 0);
-    removing.answer(r, name, () -> session.fs().removeDirectory(r.nodeId(), name));
+  public void handle(FuseRequest r) {
+    Name name = FuseRequestArguments.name(r, 0);
+    entryRemovalSupport.answer(r, name, () -> session.fs().removeDirectory(r.nodeId(), name));
   }
 }

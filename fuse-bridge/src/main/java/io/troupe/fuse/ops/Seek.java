@@ -2,20 +2,20 @@ package io.troupe.fuse.ops;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.fuse.protocol.SeekIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** LSEEK: finds the next hole or data, which lets cp(1) and others skip holes. */
-final class Seek implements Operation {
-  private final Session session;
+final class Seek implements FuseOperation {
+  private final FuseSession session;
 
-  Seek(Session session) {
+  Seek(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     int whence = SeekIn.whence(r.memory(), r.body());
     if (whence != SeekIn.DATA && whence != SeekIn.HOLE) {
       r.fail(Errno.EINVAL);
@@ -23,11 +23,11 @@ final class Seek implements Operation {
     }
     long handle = SeekIn.handle(r.memory(), r.body());
     long offset = SeekIn.offset(r.memory(), r.body());
-    r.answer(
-        written(r, offset)
+    r.replyWhenDone(
+        flushMappedPages(r, offset)
             .thenCompose(none -> session.fs().seek(handle, offset, whence == SeekIn.HOLE)),
         (request, found) -> {
-          SeekIn.writeReply(request.memory(), Request.REPLY_BODY, found);
+          SeekIn.writeReply(request.memory(), FuseRequest.REPLY_BODY, found);
           request.reply(SeekIn.REPLY_BYTES);
         });
   }
@@ -36,12 +36,12 @@ final class Seek implements Operation {
    * Makes the kernel write back dirty mapped pages by invalidating them. It does not do so before
    * LSEEK, so they would look like holes.
    */
-  private CompletionStage<Void> written(Request r, long offset) {
+  private CompletionStage<Void> flushMappedPages(FuseRequest r, long offset) {
     long inode = r.nodeId();
-    if (!session.openFiles().mayBeMapped(inode)) {
+    if (!session.handles().mayBeMapped(inode)) {
       return CompletableFuture.completedFuture(null);
     }
-    session.pageDrops().drop(inode, Math.max(0, offset));
-    return session.pageDrops().dropped(inode);
+    session.pageInvalidator().drop(inode, Math.max(0, offset));
+    return session.pageInvalidator().whenDropped(inode);
   }
 }

@@ -6,8 +6,8 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.fuse.protocol.SetAttrIn;
-import io.troupe.fuse.transport.Answer;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseReplySender;
+import io.troupe.fuse.transport.FuseRequest;
 import io.troupe.gateway.succession.Memo;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** SETATTR: chmod, chown, truncate, utimensat. */
-final class SetAttr implements Operation {
+final class SetAttr implements FuseOperation {
   private static final int CHANGES =
       SetAttrIn.MODE
           | SetAttrIn.UID
@@ -27,65 +27,67 @@ final class SetAttr implements Operation {
           | SetAttrIn.MTIME_NOW
           | SetAttrIn.CTIME;
 
-  private final Session session;
-  private final Answer<Attributes> attributes;
+  private final FuseSession session;
+  private final FuseReplySender<Attributes> attributes;
 
-  SetAttr(Session session) {
+  SetAttr(FuseSession session) {
     this.session = session;
-    attributes = Replies.attributes(session, Replies.Form.STAT);
+    attributes = FuseReplyWriter.attributes(session, FuseReplyWriter.AttributeFormat.STAT);
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     int valid = SetAttrIn.valid(r.memory(), r.body());
     if ((valid & (SetAttrIn.ATIME | SetAttrIn.ATIME_NOW)) == 0) {
-      r.answer(session.changed(apply(r)), attributes);
+      r.replyWhenDone(session.changed(apply(r)), attributes);
       return;
     }
     Memo memo = Memo.ofCall();
-    r.answer(
+    r.replyWhenDone(
         session.changed(
             session
                 .accessTimes()
-                .isSet(r.nodeId())
+                .beforeExplicitSet(r.nodeId())
                 .thenCompose(none -> memo.during(() -> apply(r)))),
         attributes);
   }
 
-  private CompletionStage<Result<Attributes>> apply(Request r) {
+  private CompletionStage<Result<Attributes>> apply(FuseRequest r) {
     MemorySegment m = r.memory();
     long body = r.body();
     long inode = r.nodeId();
     int valid = SetAttrIn.valid(m, body);
-    boolean kills = (valid & SetAttrIn.KILL_SUIDGID) != 0;
-    Stranger caller = Stranger.of(r);
-    boolean takesSetGid =
-        kills && session.attributes().last(inode).filter(caller::takesSetGid).isPresent();
+    boolean killsPrivileges = (valid & SetAttrIn.KILL_SUIDGID) != 0;
+    SetGidClearingPolicy caller = SetGidClearingPolicy.of(r);
+    boolean clearsSetGid =
+        killsPrivileges
+            && session.attributes().last(inode).filter(caller::clearsSetGid).isPresent();
     if ((valid & SetAttrIn.SIZE) != 0) {
-      CompletionStage<Result<Attributes>> cut =
+      CompletionStage<Result<Attributes>> truncated =
           truncate(r, SetAttrIn.size(m, body), (valid & SetAttrIn.HANDLE) != 0);
       if ((valid & CHANGES) != 0) {
-        AttributeChange change = change(m, body, valid, takesSetGid);
-        cut = cut.thenCompose(done -> then(done, inode, change));
-      } else if (kills) {
-        cut = cut.thenCompose(done -> withoutPrivileges(done, caller));
+        AttributeChange change = change(m, body, valid, clearsSetGid);
+        truncated = truncated.thenCompose(done -> thenChange(done, inode, change));
+      } else if (killsPrivileges) {
+        truncated = truncated.thenCompose(done -> clearPrivileges(done, caller));
       }
-      return cut;
+      return truncated;
     }
-    if ((valid & CHANGES) != 0 || kills) {
-      AttributeChange change = change(m, body, valid, takesSetGid);
+    if ((valid & CHANGES) != 0 || killsPrivileges) {
+      AttributeChange change = change(m, body, valid, clearsSetGid);
       return session
           .fs()
           .setAttributes(inode, change)
           .thenApply(
-              changed -> session.removed().answer(inode, changed, kept -> change(kept, change)));
+              changed ->
+                  session.removed().withFallback(inode, changed, kept -> change(kept, change)));
     }
     // chown(2) with both ids -1 still clears setuid and setgid.
     return session
         .fs()
         .getAttributes(inode)
-        .thenCompose(found -> withoutPrivileges(found, caller))
-        .thenApply(found -> session.removed().answer(inode, found, Result::ok));
+        .thenCompose(found -> clearPrivileges(found, caller))
+        .thenApply(found -> session.removed().withFallback(inode, found, Result::ok));
   }
 
   private Result<Attributes> change(Attributes kept, AttributeChange change) {
@@ -95,9 +97,9 @@ final class SetAttr implements Operation {
 
   /**
    * Truncates the file, unless the kernel has reached it through a name that another mount has
-   * replaced. See {@link StaleOpens}.
+   * replaced. See {@link StaleOpenDetector}.
    */
-  private CompletionStage<Result<Attributes>> truncate(Request r, long size, boolean byHandle) {
+  private CompletionStage<Result<Attributes>> truncate(FuseRequest r, long size, boolean byHandle) {
     long inode = r.nodeId();
     int thread = r.pid();
     if (byHandle) {
@@ -114,7 +116,7 @@ final class SetAttr implements Operation {
                     : memo.during(() -> session.fs().truncate(inode, size)));
   }
 
-  private CompletionStage<Result<Attributes>> then(
+  private CompletionStage<Result<Attributes>> thenChange(
       Result<Attributes> before, long inode, AttributeChange change) {
     return switch (before) {
       case Result.Ok<Attributes> done -> session.fs().setAttributes(inode, change);
@@ -123,21 +125,21 @@ final class SetAttr implements Operation {
   }
 
   /** Clears setuid and setgid. Sends a second change only if they are set. */
-  private CompletionStage<Result<Attributes>> withoutPrivileges(
-      Result<Attributes> before, Stranger caller) {
+  private CompletionStage<Result<Attributes>> clearPrivileges(
+      Result<Attributes> before, SetGidClearingPolicy caller) {
     return switch (before) {
-      case Result.Ok<Attributes>(Attributes a) when Arguments.isPrivileged(a.mode()) ->
-          session.fs().setAttributes(a.inode(), caller.taking(a));
+      case Result.Ok<Attributes>(Attributes a) when FuseRequestArguments.isPrivileged(a.mode()) ->
+          session.fs().setAttributes(a.inode(), caller.privilegeChange(a));
       case Result.Ok<Attributes> done -> CompletableFuture.completedFuture(done);
       case Result.Failed<Attributes>(Errno errno, String detail) ->
           CompletableFuture.completedFuture(Result.failed(errno, detail));
     };
   }
 
-  private AttributeChange change(MemorySegment m, long body, int valid, boolean takesSetGid) {
+  private AttributeChange change(MemorySegment m, long body, int valid, boolean clearsSetGid) {
     return new AttributeChange(
         (valid & SetAttrIn.MODE) != 0
-            ? OptionalInt.of(Arguments.permissions(SetAttrIn.mode(m, body)))
+            ? OptionalInt.of(FuseRequestArguments.permissions(SetAttrIn.mode(m, body)))
             : OptionalInt.empty(),
         (valid & SetAttrIn.UID) != 0 ? OptionalInt.of(SetAttrIn.uid(m, body)) : OptionalInt.empty(),
         (valid & SetAttrIn.GID) != 0 ? OptionalInt.of(SetAttrIn.gid(m, body)) : OptionalInt.empty(),
@@ -160,7 +162,7 @@ final class SetAttr implements Operation {
             SetAttrIn.ctimeSeconds(m, body),
             SetAttrIn.ctimeNanos(m, body)),
         (valid & SetAttrIn.KILL_SUIDGID) != 0,
-        takesSetGid);
+        clearsSetGid);
   }
 
   private Optional<FileTime> time(int valid, int given, int now, long seconds, int nanos) {

@@ -4,15 +4,15 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.fuse.protocol.LockIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import java.lang.foreign.MemorySegment;
 
 /** SETLK and SETLKW: acquires or releases a lock. SETLKW blocks while there is a conflict. */
-final class SetLock implements Operation {
-  private final Session session;
+final class SetLock implements FuseOperation {
+  private final FuseSession session;
   private final boolean waits;
 
-  SetLock(Session session, boolean waits) {
+  SetLock(FuseSession session, boolean waits) {
     this.session = session;
     this.waits = waits;
   }
@@ -36,7 +36,7 @@ final class SetLock implements Operation {
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     MemorySegment m = r.memory();
     if (!isValid(m, r.body())) {
       r.fail(Errno.EINVAL);
@@ -44,9 +44,9 @@ final class SetLock implements Operation {
     }
     Lock lock = lock(m, r.body());
     if (LockIn.type(m, r.body()) == LockIn.UNLOCK) {
-      r.answer(
-          session.bequest().unlock(r.nodeId(), lock.owner(), lock.start(), lock.end()),
-          Replies.DONE);
+      r.replyWhenDone(
+          session.handover().unlock(r.nodeId(), lock.owner(), lock.start(), lock.end()),
+          FuseReplyWriter.DONE);
     } else {
       session.locking().set(r, lock, waits);
     }

@@ -8,24 +8,25 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.fuse.protocol.InitFlags;
 import io.troupe.fuse.protocol.XattrIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import java.lang.foreign.ValueLayout;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** SETXATTR: sets an extended attribute. */
-final class SetXattr implements Operation {
-  private final Session session;
+final class SetXattr implements FuseOperation {
+  private final FuseSession session;
   private final Init init;
 
-  SetXattr(Session session, Init init) {
+  SetXattr(FuseSession session, Init init) {
     this.session = session;
     this.init = init;
   }
 
   @Override
-  public void handle(Request r) {
-    int nameAt = init.agreed(InitFlags.SETXATTR_EXT) ? XattrIn.SET_BYTES : XattrIn.SET_BYTES_OLD;
+  public void handle(FuseRequest r) {
+    int nameAt =
+        init.hasNegotiated(InitFlags.SETXATTR_EXT) ? XattrIn.SET_BYTES : XattrIn.SET_BYTES_OLD;
     Name name = XattrNames.readForChange(r, nameAt);
     int size = XattrIn.size(r.memory(), r.body());
     long valueAt = r.body() + nameAt + name.length() + 1;
@@ -42,16 +43,17 @@ final class SetXattr implements Operation {
     }
   }
 
-  private void set(Request r, Name name, byte[] value, XattrMode mode) {
+  private void set(FuseRequest r, Name name, byte[] value, XattrMode mode) {
     long inode = r.nodeId();
     session.attributes().repeatCapabilityCheck(r.nodeId());
-    session.newFiles().changes(inode);
+    session.createdFiles().invalidate(inode);
     CompletionStage<Result<Done>> set = session.fs().setXattr(inode, name, value, mode);
     boolean kills = // the kernel also sets this flag for default ACLs
-        name.equals(PlainInodes.ACL)
-            && init.agreed(InitFlags.SETXATTR_EXT)
+        name.equals(NegativeAclCache.ACL)
+            && init.hasNegotiated(InitFlags.SETXATTR_EXT)
             && XattrIn.killsSetGid(r.memory(), r.body());
-    r.answer(kills ? set.thenCompose(done -> withoutSetGid(inode, done)) : set, Replies.DONE);
+    r.replyWhenDone(
+        kills ? set.thenCompose(done -> withoutSetGid(inode, done)) : set, FuseReplyWriter.DONE);
   }
 
   /** Clears setgid after a caller outside the file's group has set its ACL. */
@@ -63,8 +65,9 @@ final class SetXattr implements Operation {
             .getAttributes(inode)
             .thenCompose(
                 found ->
-                    found instanceof Result.Ok<Attributes>(Attributes a) && Arguments.hasSetGid(a)
-                        ? session.fs().setAttributes(inode, Arguments.withoutSetGid(a))
+                    found instanceof Result.Ok<Attributes>(Attributes a)
+                            && FuseRequestArguments.hasSetGid(a)
+                        ? session.fs().setAttributes(inode, FuseRequestArguments.withoutSetGid(a))
                         : CompletableFuture.completedFuture(found))
             .thenApply(changed -> changed.map(a -> Done.DONE));
   }

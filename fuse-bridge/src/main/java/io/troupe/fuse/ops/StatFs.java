@@ -1,28 +1,28 @@
 package io.troupe.fuse.ops;
 
 import io.troupe.fuse.protocol.StatFsOut;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import io.troupe.gateway.fs.VolumeStatistics;
 
 /** STATFS: the statistics that df(1) shows. */
-final class StatFs implements Operation {
-  private final Session session;
+final class StatFs implements FuseOperation {
+  private final FuseSession session;
 
-  StatFs(Session session) {
+  StatFs(FuseSession session) {
     this.session = session;
   }
 
   @Override
-  public void handle(Request r) {
-    r.answer(session.fs().statistics(r.nodeId()), StatFs::reply);
+  public void handle(FuseRequest r) {
+    r.replyWhenDone(session.fs().statistics(r.nodeId()), StatFs::reply);
   }
 
-  private static void reply(Request r, VolumeStatistics s) {
+  private static void reply(FuseRequest r, VolumeStatistics s) {
     // Without a quota only space limits inodes, so report as many free inodes as free blocks.
     long free =
         s.freeInodes() == Long.MAX_VALUE ? s.freeBytes() / StatFsOut.BLOCK_BYTES : s.freeInodes();
     StatFsOut.write(
-        r.memory(), Request.REPLY_BODY, s.totalBytes(), s.freeBytes(), s.inodes() + free, free);
+        r.memory(), FuseRequest.REPLY_BODY, s.totalBytes(), s.freeBytes(), s.inodes() + free, free);
     r.reply(StatFsOut.BYTES);
   }
 }

@@ -3,42 +3,42 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.CreateIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /**
  * TMPFILE: creates and opens an unnamed regular file, for O_TMPFILE. Its last close deletes it
  * unless LINK has given it a name.
  */
-final class TmpFile implements Operation {
-  private final Session session;
-  private final Opening opening;
+final class TmpFile implements FuseOperation {
+  private final FuseSession session;
+  private final FileOpenSupport fileOpenSupport;
 
-  TmpFile(Session session) {
+  TmpFile(FuseSession session) {
     this.session = session;
-    opening = new Opening(session);
+    fileOpenSupport = new FileOpenSupport(session);
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     int flags = CreateIn.flags(r.memory(), r.body());
     int mode = CreateIn.mode(r.memory(), r.body());
     int umask = CreateIn.umask(r.memory(), r.body());
-    r.answer(
+    r.replyWhenDone(
         session
             .fs()
             .create(
                 r.nodeId(),
                 Name.NONE,
-                Arguments.permissions(mode & ~umask),
-                Arguments.maker(r, mode, umask),
+                FuseRequestArguments.permissions(mode & ~umask),
+                FuseRequestArguments.creator(r, mode, umask),
                 true,
                 false),
         (request, file) -> {
           Attributes a = file.attributes();
-          session.newFiles().made(a.inode());
+          session.createdFiles().created(a.inode());
           // Count it as removed locally, so that an open by inode number does not look stale.
           session.removed().removed(a, a.ctime());
-          opening.reply(request, Name.NONE, file, flags);
+          fileOpenSupport.reply(request, Name.NONE, file, flags);
         });
   }
 }

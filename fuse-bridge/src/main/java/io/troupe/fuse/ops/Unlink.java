@@ -1,21 +1,21 @@
 package io.troupe.fuse.ops;
 
 import io.troupe.actors.fs.Name;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 
 /** UNLINK: removes a name that does not refer to a directory. */
-final class Unlink implements Operation {
-  private final Session session;
-  private final Removing removing;
+final class Unlink implements FuseOperation {
+  private final FuseSession session;
+  private final EntryRemovalSupport entryRemovalSupport;
 
-  Unlink(Session session) {
+  Unlink(FuseSession session) {
     this.session = session;
-    removing = new Removing(session);
+    entryRemovalSupport = new EntryRemovalSupport(session);
   }
 
   @Override
-  public void handle(Request r) {
-    Name name = Arguments.name(r, 0);
-    removing.answer(r, name, () -> session.fs().unlink(r.nodeId(), name));
+  public void handle(FuseRequest r) {
+    Name name = FuseRequestArguments.name(r, 0);
+    entryRemovalSupport.answer(r, name, () -> session.fs().unlink(r.nodeId(), name));
   }
 }

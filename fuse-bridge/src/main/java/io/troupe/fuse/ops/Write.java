@@ -1,29 +1,29 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.actors.access.Steps;
+import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.fuse.protocol.WriteIn;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.FuseRequest;
 import io.troupe.gateway.succession.Memo;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** WRITE: writes directly from the request buffer. */
-final class Write implements Operation {
-  private final Session session;
-  private final DirectWrites direct;
+final class Write implements FuseOperation {
+  private final FuseSession session;
+  private final DirectIoWriteHandler direct;
 
-  Write(Session session) {
+  Write(FuseSession session) {
     this.session = session;
-    direct = new DirectWrites(session);
+    direct = new DirectIoWriteHandler(session);
   }
 
   @Override
-  public void handle(Request r) {
+  public void handle(FuseRequest r) {
     MemorySegment m = r.memory();
     long payload = r.body() + WriteIn.BYTES;
     int size = WriteIn.size(m, r.body());
@@ -33,45 +33,47 @@ final class Write implements Operation {
     }
     long handle = WriteIn.handle(m, r.body());
     MemorySegment source = m.asSlice(payload, size);
-    boolean kills = WriteIn.killsPrivileges(m, r.body());
+    boolean killsPrivileges = WriteIn.killsPrivileges(m, r.body());
     long inode = r.nodeId();
-    boolean takesSetGid =
-        kills && session.attributes().last(inode).filter(a -> takesSetGid(r, a)).isPresent();
+    boolean clearsSetGid =
+        killsPrivileges
+            && session.attributes().last(inode).filter(a -> clearsSetGid(r, a)).isPresent();
     Memo memo = Memo.ofCall();
     Supplier<CompletionStage<Result<Long>>> write =
-        () -> withoutSetGid(r, memo, takesSetGid, () -> store(r, memo, source, kills));
-    boolean isDirect = WriteIn.bypassesCache(m, r.body()) && session.openFiles().isDirect(handle);
-    r.answer(
-        isDirect ? direct.run(r, write) : session.kernel().pages().writing(inode, write),
-        (request, at) -> reply(request, at, isDirect, takesSetGid));
+        () -> withoutSetGid(r, memo, clearsSetGid, () -> store(r, memo, source, killsPrivileges));
+    boolean isDirect = WriteIn.bypassesCache(m, r.body()) && session.handles().isDirect(handle);
+    r.replyWhenDone(
+        isDirect ? direct.run(r, write) : session.kernel().pages().trackWrite(inode, write),
+        (request, at) -> reply(request, at, isDirect, clearsSetGid));
   }
 
   /** Yields the offset at which the data was written. */
   private CompletionStage<Result<Long>> store(
-      Request r, Memo memo, MemorySegment source, boolean kills) {
+      FuseRequest r, Memo memo, MemorySegment source, boolean killsPrivileges) {
     MemorySegment m = r.memory();
     long handle = WriteIn.handle(m, r.body());
     long offset = WriteIn.offset(m, r.body());
     if (!WriteIn.appends(m, r.body())) {
       CompletionStage<Result<Integer>> written =
           WriteIn.isSynchronous(m, r.body())
-              ? session.fs().writeThrough(handle, offset, source, kills)
-              : session.fs().write(handle, offset, source, kills);
+              ? session.fs().writeThrough(handle, offset, source, killsPrivileges)
+              : session.fs().write(handle, offset, source, killsPrivileges);
       return written.thenApply(
           result -> result instanceof Result.Failed<Integer> f ? f.<Long>as() : Result.ok(offset));
     }
     Supplier<CompletionStage<Result<Long>>> append =
-        () -> memo.during(() -> session.fs().append(handle, source, kills));
+        () -> memo.during(() -> session.fs().append(handle, source, killsPrivileges));
     if (!WriteIn.hasDirectFlag(m, r.body())) {
       return append.get();
     }
-    return Steps.then(
+    return AsyncResults.then(
         Memo.NONE.during(() -> session.fs().getAttributes(r.nodeId())),
         file -> session.appends().inOrder(handle, file, offset, (int) source.byteSize(), append));
   }
 
-  private static boolean takesSetGid(Request r, Attributes a) {
-    return Arguments.hasSetGidAlone(a.mode()) && Stranger.of(r).takesSetGid(a);
+  private static boolean clearsSetGid(FuseRequest r, Attributes a) {
+    return FuseRequestArguments.isSetGidWithoutGroupExecute(a.mode())
+        && SetGidClearingPolicy.of(r).clearsSetGid(a);
   }
 
   /**
@@ -79,37 +81,37 @@ final class Write implements Operation {
    * itself.
    */
   private <T> CompletionStage<Result<T>> withoutSetGid(
-      Request r, Memo memo, boolean takesSetGid, Supplier<CompletionStage<Result<T>>> write) {
-    if (!takesSetGid) {
+      FuseRequest r, Memo memo, boolean clearsSetGid, Supplier<CompletionStage<Result<T>>> write) {
+    if (!clearsSetGid) {
       return write.get();
     }
     // The request's idempotency record belongs to the append.
     AttributeChange change = AttributeChange.NONE.withClearSetGid();
-    return Steps.then(
+    return AsyncResults.then(
         memo.blank().during(() -> session.fs().setAttributes(r.nodeId(), change)),
         a -> write.get());
   }
 
-  private void reply(Request r, long at, boolean isDirect, boolean takesSetGid) {
+  private void reply(FuseRequest r, long at, boolean isDirect, boolean clearsSetGid) {
     MemorySegment m = r.memory();
     long inode = r.nodeId();
     long offset = WriteIn.offset(m, r.body());
     int written = WriteIn.size(m, r.body());
-    boolean kills = WriteIn.killsPrivileges(m, r.body());
+    boolean killsPrivileges = WriteIn.killsPrivileges(m, r.body());
     if (at != offset && !isDirect) {
       // Another client has changed the size, so the kernel has cached the data in the wrong place.
-      session.pageDrops().drop(inode, Math.min(at, offset));
+      session.pageInvalidator().drop(inode, Math.min(at, offset));
     }
-    session.bequest().written(WriteIn.handle(m, r.body()));
+    session.handover().written(WriteIn.handle(m, r.body()));
     session.attributes().written(inode, Math.min(at, offset) + written);
     session
         .kernel()
         .sizes()
         .written(inode, r.pid(), offset, offset + written, at == offset && !isDirect);
-    if (kills && session.attributes().withoutPrivileges(inode, takesSetGid)) {
+    if (killsPrivileges && session.attributes().clearPrivileges(inode, clearsSetGid)) {
       r.invalidateAttributes(inode);
     }
-    WriteIn.writeReply(r.memory(), Request.REPLY_BODY, written);
+    WriteIn.writeReply(r.memory(), FuseRequest.REPLY_BODY, written);
     r.reply(WriteIn.REPLY_BYTES);
   }
 }

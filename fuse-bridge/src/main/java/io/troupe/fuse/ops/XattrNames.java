@@ -3,9 +3,9 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Name;
-import io.troupe.fuse.estate.RemountRequests;
-import io.troupe.fuse.estate.Server;
-import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.takeover.MountProcessId;
+import io.troupe.fuse.takeover.RemountProtocol;
+import io.troupe.fuse.transport.FuseRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -19,14 +19,14 @@ final class XattrNames {
   /** The attribute that {@code troupe info} prints. */
   static final Name INFO = Name.of("user.troupe.info");
 
-  /** See {@link Server}. */
-  static final Name SERVER = Name.of("user." + Server.ATTRIBUTE);
+  /** See {@link MountProcessId}. */
+  static final Name SERVER = Name.of("user." + MountProcessId.ATTRIBUTE);
 
-  private static final String REMOUNT = "user." + RemountRequests.ATTRIBUTE;
+  private static final String REMOUNT = "user." + RemountProtocol.ATTRIBUTE;
   private static final String TRUSTED = "trusted.";
   private static final List<String> NAMESPACES = List.of("user.", TRUSTED, "security.");
   private static final List<Name> ACLS =
-      List.of(PlainInodes.ACL, Name.of("system.posix_acl_default"));
+      List.of(NegativeAclCache.ACL, Name.of("system.posix_acl_default"));
 
   private XattrNames() {}
 
@@ -35,8 +35,8 @@ final class XattrNames {
    *
    * @throws FsException EOPNOTSUPP for an unknown namespace, EINVAL for a namespace without a name
    */
-  static Name read(Request r, int offset) {
-    Name name = Arguments.name(r, offset);
+  static Name read(FuseRequest r, int offset) {
+    Name name = FuseRequestArguments.name(r, offset);
     for (String namespace : NAMESPACES) {
       if (isIn(name, namespace)) {
         if (name.length() == namespace.length()) {
@@ -51,7 +51,7 @@ final class XattrNames {
     throw new FsException(Errno.EOPNOTSUPP, "");
   }
 
-  /** See {@link RemountRequests}. */
+  /** See {@link RemountProtocol}. */
   static boolean isRemount(Name name) {
     return name.length() > REMOUNT.length() && isIn(name, REMOUNT);
   }
@@ -61,7 +61,7 @@ final class XattrNames {
   }
 
   /** Only root sees the names of trusted attributes. */
-  static boolean isShownTo(int uid, Name name) {
+  static boolean isVisibleTo(int uid, Name name) {
     return uid == 0 || !isIn(name, TRUSTED);
   }
 
@@ -70,7 +70,7 @@ final class XattrNames {
    *
    * @throws FsException EPERM for a virtual attribute
    */
-  static Name readForChange(Request r, int offset) {
+  static Name readForChange(FuseRequest r, int offset) {
     Name name = read(r, offset);
     if (name.equals(INFO) || name.equals(SERVER) || isRemount(name)) {
       throw new FsException(Errno.EPERM, "");

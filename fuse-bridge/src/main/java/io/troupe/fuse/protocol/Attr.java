@@ -28,37 +28,37 @@ public final class Attr {
 
   /** Encodes the attributes of a file whose allocated size differs from its length. */
   public static void write(MemorySegment s, long at, Attributes a, long allocatedBytes) {
-    Fields.u64(s, at, a.inode());
-    Fields.u64(s, at + 8, a.sizeBytes());
-    Fields.u64(s, at + 16, (allocatedBytes + 511) >>> 9);
-    Fields.u64(s, at + 24, a.atime().seconds());
-    Fields.u64(s, at + 32, a.mtime().seconds());
-    Fields.u64(s, at + 40, a.ctime().seconds());
-    Fields.u32(s, at + 48, a.atime().nanos());
-    Fields.u32(s, at + 52, a.mtime().nanos());
-    Fields.u32(s, at + 56, a.ctime().nanos());
-    Fields.u32(s, at + 60, a.mode());
-    Fields.u32(s, at + 64, a.nlink());
-    Fields.u32(s, at + 68, a.uid());
-    Fields.u32(s, at + 72, a.gid());
-    Fields.u32(s, at + 76, a.rdev());
-    Fields.u32(s, at + 80, PREFERRED_IO_BYTES);
-    Fields.u32(s, at + 84, 0);
+    StructFieldAccess.u64(s, at, a.inode());
+    StructFieldAccess.u64(s, at + 8, a.sizeBytes());
+    StructFieldAccess.u64(s, at + 16, (allocatedBytes + 511) >>> 9);
+    StructFieldAccess.u64(s, at + 24, a.atime().seconds());
+    StructFieldAccess.u64(s, at + 32, a.mtime().seconds());
+    StructFieldAccess.u64(s, at + 40, a.ctime().seconds());
+    StructFieldAccess.u32(s, at + 48, a.atime().nanos());
+    StructFieldAccess.u32(s, at + 52, a.mtime().nanos());
+    StructFieldAccess.u32(s, at + 56, a.ctime().nanos());
+    StructFieldAccess.u32(s, at + 60, a.mode());
+    StructFieldAccess.u32(s, at + 64, a.nlink());
+    StructFieldAccess.u32(s, at + 68, a.uid());
+    StructFieldAccess.u32(s, at + 72, a.gid());
+    StructFieldAccess.u32(s, at + 76, a.rdev());
+    StructFieldAccess.u32(s, at + 80, PREFERRED_IO_BYTES);
+    StructFieldAccess.u32(s, at + 84, 0);
   }
 
   /** Decodes the attributes. The truncate epoch is not encoded, and is 0. */
   public static Attributes read(MemorySegment s, long at) {
     return new Attributes(
-        Fields.u64(s, at),
-        Fields.u32(s, at + 60),
-        Fields.u32(s, at + 64),
-        Fields.u32(s, at + 68),
-        Fields.u32(s, at + 72),
-        Fields.u32(s, at + 76),
-        Fields.u64(s, at + 8),
+        StructFieldAccess.u64(s, at),
+        StructFieldAccess.u32(s, at + 60),
+        StructFieldAccess.u32(s, at + 64),
+        StructFieldAccess.u32(s, at + 68),
+        StructFieldAccess.u32(s, at + 72),
+        StructFieldAccess.u32(s, at + 76),
+        StructFieldAccess.u64(s, at + 8),
         0,
-        new FileTime(Fields.u64(s, at + 24), Fields.u32(s, at + 48)),
-        new FileTime(Fields.u64(s, at + 32), Fields.u32(s, at + 52)),
-        new FileTime(Fields.u64(s, at + 40), Fields.u32(s, at + 56)));
+        new FileTime(StructFieldAccess.u64(s, at + 24), StructFieldAccess.u32(s, at + 48)),
+        new FileTime(StructFieldAccess.u64(s, at + 32), StructFieldAccess.u32(s, at + 52)),
+        new FileTime(StructFieldAccess.u64(s, at + 40), StructFieldAccess.u32(s, at + 56)));
   }
 }

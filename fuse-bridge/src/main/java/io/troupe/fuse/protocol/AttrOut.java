@@ -17,10 +17,14 @@ public final class AttrOut {
   private AttrOut() {}
 
   public static void write(
-      MemorySegment s, long at, Attributes a, long allocatedBytes, Validity validity) {
-    Fields.u64(s, at, validity.seconds());
-    Fields.u32(s, at + 8, validity.nanos());
-    Fields.u32(s, at + 12, 0);
+      MemorySegment s,
+      long at,
+      Attributes a,
+      long allocatedBytes,
+      KernelCacheTimeout kernelCacheTimeout) {
+    StructFieldAccess.u64(s, at, kernelCacheTimeout.seconds());
+    StructFieldAccess.u32(s, at + 8, kernelCacheTimeout.nanos());
+    StructFieldAccess.u32(s, at + 12, 0);
     Attr.write(s, at + 16, a, allocatedBytes);
   }
 

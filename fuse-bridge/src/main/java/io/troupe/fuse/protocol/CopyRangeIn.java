@@ -14,11 +14,11 @@ public record CopyRangeIn(
     long from, long fromOffset, long toInode, long to, long toOffset, long length) {
   public static CopyRangeIn read(MemorySegment s, long at) {
     return new CopyRangeIn(
-        Fields.u64(s, at),
-        Fields.u64(s, at + 8),
-        Fields.u64(s, at + 16),
-        Fields.u64(s, at + 24),
-        Fields.u64(s, at + 32),
-        Fields.u64(s, at + 40));
+        StructFieldAccess.u64(s, at),
+        StructFieldAccess.u64(s, at + 8),
+        StructFieldAccess.u64(s, at + 16),
+        StructFieldAccess.u64(s, at + 24),
+        StructFieldAccess.u64(s, at + 32),
+        StructFieldAccess.u64(s, at + 40));
   }
 }

@@ -18,18 +18,18 @@ public final class CreateIn {
   private CreateIn() {}
 
   public static int flags(MemorySegment s, long at) {
-    return Fields.u32(s, at);
+    return StructFieldAccess.u32(s, at);
   }
 
   public static int mode(MemorySegment s, long at) {
-    return Fields.u32(s, at + 4);
+    return StructFieldAccess.u32(s, at + 4);
   }
 
   public static int umask(MemorySegment s, long at) {
-    return Fields.u32(s, at + 8);
+    return StructFieldAccess.u32(s, at + 8);
   }
 
   public static boolean killsPrivileges(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 12) & OpenIn.KILL_SUIDGID) != 0;
+    return (StructFieldAccess.u32(s, at + 12) & OpenIn.KILL_SUIDGID) != 0;
   }
 }

@@ -26,30 +26,30 @@ public final class Dirent {
   /** Encodes an entry and zeroes its padding. */
   public static void write(
       MemorySegment s, long at, long inode, long offset, int type, byte[] name) {
-    Fields.u64(s, at, inode);
-    Fields.u64(s, at + 8, offset);
-    Fields.u32(s, at + 16, name.length);
-    Fields.u32(s, at + 20, type);
+    StructFieldAccess.u64(s, at, inode);
+    StructFieldAccess.u64(s, at + 8, offset);
+    StructFieldAccess.u32(s, at + 16, name.length);
+    StructFieldAccess.u32(s, at + 20, type);
     if (name.length > 0) {
       // All padding is in the last eight bytes. The name then overwrites the rest of them.
-      Fields.u64(s, at + bytes(name.length) - 8, 0);
+      StructFieldAccess.u64(s, at + bytes(name.length) - 8, 0);
     }
     MemorySegment.copy(name, 0, s, ValueLayout.JAVA_BYTE, at + NAME, name.length);
   }
 
   public static long inode(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 
   public static long offset(MemorySegment s, long at) {
-    return Fields.u64(s, at + 8);
+    return StructFieldAccess.u64(s, at + 8);
   }
 
   public static int type(MemorySegment s, long at) {
-    return Fields.u32(s, at + 20);
+    return StructFieldAccess.u32(s, at + 20);
   }
 
   public static byte[] name(MemorySegment s, long at) {
-    return s.asSlice(at + NAME, Fields.u32(s, at + 16)).toArray(ValueLayout.JAVA_BYTE);
+    return s.asSlice(at + NAME, StructFieldAccess.u32(s, at + 16)).toArray(ValueLayout.JAVA_BYTE);
   }
 }

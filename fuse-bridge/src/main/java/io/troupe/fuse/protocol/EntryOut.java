@@ -25,27 +25,27 @@ public final class EntryOut {
       long at,
       Attributes a,
       long allocatedBytes,
-      Validity entry,
-      Validity attributes) {
-    Fields.u64(s, at, a.inode());
-    Fields.u64(s, at + 8, 0);
-    Fields.u64(s, at + 16, entry.seconds());
-    Fields.u64(s, at + 24, attributes.seconds());
-    Fields.u32(s, at + 32, entry.nanos());
-    Fields.u32(s, at + 36, attributes.nanos());
+      KernelCacheTimeout entry,
+      KernelCacheTimeout attributes) {
+    StructFieldAccess.u64(s, at, a.inode());
+    StructFieldAccess.u64(s, at + 8, 0);
+    StructFieldAccess.u64(s, at + 16, entry.seconds());
+    StructFieldAccess.u64(s, at + 24, attributes.seconds());
+    StructFieldAccess.u32(s, at + 32, entry.nanos());
+    StructFieldAccess.u32(s, at + 36, attributes.nanos());
     Attr.write(s, at + ATTR, a, allocatedBytes);
   }
 
   /** Replaces the inode number in an encoded entry with the kernel's node id. */
-  public static void renumber(MemorySegment s, long at, Roots roots) {
-    Fields.u64(s, at, roots.nodeOf(nodeId(s, at)));
+  public static void renumber(MemorySegment s, long at, RootInodeMapping rootInodeMapping) {
+    StructFieldAccess.u64(s, at, rootInodeMapping.nodeOf(nodeId(s, at)));
   }
 
   /** Encodes a negative entry, which the kernel caches for the given time. */
-  public static void writeAbsent(MemorySegment s, long at, Validity entry) {
+  public static void writeNegative(MemorySegment s, long at, KernelCacheTimeout entry) {
     s.asSlice(at, BYTES).fill((byte) 0);
-    Fields.u64(s, at + 16, entry.seconds());
-    Fields.u32(s, at + 32, entry.nanos());
+    StructFieldAccess.u64(s, at + 16, entry.seconds());
+    StructFieldAccess.u32(s, at + 32, entry.nanos());
   }
 
   /** An entry that the kernel does not keep, for "." and ".." in READDIRPLUS. */
@@ -54,7 +54,7 @@ public final class EntryOut {
   }
 
   public static long nodeId(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 
   public static Attributes attributes(MemorySegment s, long at) {

@@ -23,18 +23,18 @@ public final class FallocateIn {
   private FallocateIn() {}
 
   public static long handle(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 
   public static long offset(MemorySegment s, long at) {
-    return Fields.u64(s, at + 8);
+    return StructFieldAccess.u64(s, at + 8);
   }
 
   public static long length(MemorySegment s, long at) {
-    return Fields.u64(s, at + 16);
+    return StructFieldAccess.u64(s, at + 16);
   }
 
   public static int mode(MemorySegment s, long at) {
-    return Fields.u32(s, at + 24);
+    return StructFieldAccess.u32(s, at + 24);
   }
 }

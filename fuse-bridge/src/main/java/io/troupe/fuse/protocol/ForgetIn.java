@@ -17,10 +17,10 @@ public final class ForgetIn {
   private ForgetIn() {}
 
   public static int count(MemorySegment s, long at) {
-    return Fields.u32(s, at);
+    return StructFieldAccess.u32(s, at);
   }
 
   public static long nodeId(MemorySegment s, long at, int index) {
-    return Fields.u64(s, at + BYTES + (long) ENTRY_BYTES * index);
+    return StructFieldAccess.u64(s, at + BYTES + (long) ENTRY_BYTES * index);
   }
 }

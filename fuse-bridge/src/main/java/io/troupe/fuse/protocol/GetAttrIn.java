@@ -10,6 +10,6 @@ public final class GetAttrIn {
 
   /** Set when the kernel needs the size for a read or lseek; fstat(2) passes no handle. */
   public static boolean hasHandle(MemorySegment s, long at) {
-    return (Fields.u32(s, at) & HANDLE) != 0;
+    return (StructFieldAccess.u32(s, at) & HANDLE) != 0;
   }
 }

@@ -18,15 +18,15 @@ public final class HandleIn {
 
   /** Whether an FSYNC request comes from fdatasync(2). */
   public static boolean isDataSync(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 8) & FUSE_FSYNC_FDATASYNC) != 0;
+    return (StructFieldAccess.u32(s, at + 8) & FUSE_FSYNC_FDATASYNC) != 0;
   }
 
   public static long handle(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 
   /** Valid only for FLUSH. */
   public static long lockOwner(MemorySegment s, long at) {
-    return Fields.u64(s, at + 16);
+    return StructFieldAccess.u64(s, at + 16);
   }
 }

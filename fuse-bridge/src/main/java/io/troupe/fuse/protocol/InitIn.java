@@ -21,10 +21,14 @@ public record InitIn(int major, int minor, int maxReadAheadBytes, long flags) {
    * @param length the body length; kernels before 5.17 send 16 bytes
    */
   public static InitIn read(MemorySegment s, long at, int length) {
-    long flags = Integer.toUnsignedLong(Fields.u32(s, at + 12));
+    long flags = Integer.toUnsignedLong(StructFieldAccess.u32(s, at + 12));
     if ((flags & InitFlags.INIT_EXT) != 0 && length >= WITH_SECOND_WORD) {
-      flags |= Integer.toUnsignedLong(Fields.u32(s, at + 16)) << 32;
+      flags |= Integer.toUnsignedLong(StructFieldAccess.u32(s, at + 16)) << 32;
     }
-    return new InitIn(Fields.u32(s, at), Fields.u32(s, at + 4), Fields.u32(s, at + 8), flags);
+    return new InitIn(
+        StructFieldAccess.u32(s, at),
+        StructFieldAccess.u32(s, at + 4),
+        StructFieldAccess.u32(s, at + 8),
+        flags);
   }
 }

@@ -33,27 +33,28 @@ public record InitOut(
 
   public void write(MemorySegment s, long at) {
     s.asSlice(at, BYTES).fill((byte) 0);
-    Fields.u32(s, at, major);
-    Fields.u32(s, at + 4, minor);
-    Fields.u32(s, at + 8, maxReadAheadBytes);
-    Fields.u32(s, at + 12, (int) flags);
-    Fields.u16(s, at + 16, maxBackground);
-    Fields.u16(s, at + 18, congestion);
-    Fields.u32(s, at + 20, maxWriteBytes);
-    Fields.u32(s, at + 24, GRANULARITY_NANOS);
-    Fields.u16(s, at + 28, maxPages);
-    Fields.u32(s, at + 32, (int) (flags >>> 32));
+    StructFieldAccess.u32(s, at, major);
+    StructFieldAccess.u32(s, at + 4, minor);
+    StructFieldAccess.u32(s, at + 8, maxReadAheadBytes);
+    StructFieldAccess.u32(s, at + 12, (int) flags);
+    StructFieldAccess.u16(s, at + 16, maxBackground);
+    StructFieldAccess.u16(s, at + 18, congestion);
+    StructFieldAccess.u32(s, at + 20, maxWriteBytes);
+    StructFieldAccess.u32(s, at + 24, GRANULARITY_NANOS);
+    StructFieldAccess.u16(s, at + 28, maxPages);
+    StructFieldAccess.u32(s, at + 32, (int) (flags >>> 32));
   }
 
   public static InitOut read(MemorySegment s, long at) {
     return new InitOut(
-        Fields.u32(s, at),
-        Fields.u32(s, at + 4),
-        Fields.u32(s, at + 8),
-        Integer.toUnsignedLong(Fields.u32(s, at + 12)) | ((long) Fields.u32(s, at + 32) << 32),
-        Fields.u16(s, at + 16),
-        Fields.u16(s, at + 18),
-        Fields.u32(s, at + 20),
-        Fields.u16(s, at + 28));
+        StructFieldAccess.u32(s, at),
+        StructFieldAccess.u32(s, at + 4),
+        StructFieldAccess.u32(s, at + 8),
+        Integer.toUnsignedLong(StructFieldAccess.u32(s, at + 12))
+            | ((long) StructFieldAccess.u32(s, at + 32) << 32),
+        StructFieldAccess.u16(s, at + 16),
+        StructFieldAccess.u16(s, at + 18),
+        StructFieldAccess.u32(s, at + 20),
+        StructFieldAccess.u16(s, at + 28));
   }
 }

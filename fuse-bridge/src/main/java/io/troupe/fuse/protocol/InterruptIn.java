@@ -7,6 +7,6 @@ public final class InterruptIn {
   private InterruptIn() {}
 
   public static long unique(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 }

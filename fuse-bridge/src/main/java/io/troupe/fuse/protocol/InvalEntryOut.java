@@ -6,8 +6,8 @@ import java.lang.foreign.ValueLayout;
 
 /**
  * A notification that invalidates a cached name, {@code fuse_notify_inval_entry_out}. It follows a
- * {@link ReplyHeader} with {@link #CODE} as error and 0 as unique. The kernel locks the directory
- * to process it.
+ * {@link FuseReplyHeader} with {@link #CODE} as error and 0 as unique. The kernel locks the
+ * directory to process it.
  *
  * <pre>
  *   0               8                 12          16
@@ -31,9 +31,9 @@ public final class InvalEntryOut {
   }
 
   public static void write(MemorySegment s, long at, long directory, Name name, int flags) {
-    Fields.u64(s, at, directory);
-    Fields.u32(s, at + 8, name.length());
-    Fields.u32(s, at + 12, flags);
+    StructFieldAccess.u64(s, at, directory);
+    StructFieldAccess.u32(s, at + 8, name.length());
+    StructFieldAccess.u32(s, at + 12, flags);
     MemorySegment.copy(name.bytes(), 0, s, ValueLayout.JAVA_BYTE, at + NAME, name.length());
     s.set(ValueLayout.JAVA_BYTE, at + NAME + name.length(), (byte) 0);
   }

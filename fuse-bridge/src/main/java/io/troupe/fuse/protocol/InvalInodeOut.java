@@ -4,7 +4,7 @@ import java.lang.foreign.MemorySegment;
 
 /**
  * A notification that invalidates a cached inode, {@code fuse_notify_inval_inode_out}. It follows a
- * {@link ReplyHeader} with {@link #CODE} as error and 0 as unique.
+ * {@link FuseReplyHeader} with {@link #CODE} as error and 0 as unique.
  *
  * <pre>
  *   0           8              16
@@ -25,14 +25,14 @@ public final class InvalInodeOut {
    * flight.
    */
   public static void write(MemorySegment s, long at, long inode, long offset) {
-    Fields.u64(s, at, inode);
-    Fields.u64(s, at + 8, offset);
-    Fields.u64(s, at + 16, 0);
+    StructFieldAccess.u64(s, at, inode);
+    StructFieldAccess.u64(s, at + 8, offset);
+    StructFieldAccess.u64(s, at + 16, 0);
   }
 
   public static void writeAttributesOnly(MemorySegment s, long at, long inode) {
-    Fields.u64(s, at, inode);
-    Fields.u64(s, at + 8, -1);
-    Fields.u64(s, at + 16, 0);
+    StructFieldAccess.u64(s, at, inode);
+    StructFieldAccess.u64(s, at + 8, -1);
+    StructFieldAccess.u64(s, at + 16, 0);
   }
 }

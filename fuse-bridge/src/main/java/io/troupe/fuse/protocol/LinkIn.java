@@ -16,6 +16,6 @@ public final class LinkIn {
   private LinkIn() {}
 
   public static long inode(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 }

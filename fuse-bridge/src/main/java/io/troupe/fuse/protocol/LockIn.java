@@ -23,39 +23,39 @@ public final class LockIn {
   private LockIn() {}
 
   public static long handle(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 
   public static long owner(MemorySegment s, long at) {
-    return Fields.u64(s, at + 8);
+    return StructFieldAccess.u64(s, at + 8);
   }
 
   public static long start(MemorySegment s, long at) {
-    return Fields.u64(s, at + 16);
+    return StructFieldAccess.u64(s, at + 16);
   }
 
   public static long end(MemorySegment s, long at) {
-    return Fields.u64(s, at + 24);
+    return StructFieldAccess.u64(s, at + 24);
   }
 
   /** {@link #READ}, {@link #WRITE} or {@link #UNLOCK}. */
   public static int type(MemorySegment s, long at) {
-    return Fields.u32(s, at + 32);
+    return StructFieldAccess.u32(s, at + 32);
   }
 
   public static int pid(MemorySegment s, long at) {
-    return Fields.u32(s, at + 36);
+    return StructFieldAccess.u32(s, at + 36);
   }
 
   /** Whether the lock comes from flock(2) rather than fcntl(2). */
   public static boolean isFlock(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 40) & FLOCK) != 0;
+    return (StructFieldAccess.u32(s, at + 40) & FLOCK) != 0;
   }
 
   public static void writeReply(MemorySegment s, long at, long start, long end, int type, int pid) {
-    Fields.u64(s, at, start);
-    Fields.u64(s, at + 8, end);
-    Fields.u32(s, at + 16, type);
-    Fields.u32(s, at + 20, pid);
+    StructFieldAccess.u64(s, at, start);
+    StructFieldAccess.u64(s, at + 8, end);
+    StructFieldAccess.u32(s, at + 16, type);
+    StructFieldAccess.u32(s, at + 20, pid);
   }
 }

@@ -16,10 +16,10 @@ public final class MkdirIn {
   private MkdirIn() {}
 
   public static int mode(MemorySegment s, long at) {
-    return Fields.u32(s, at);
+    return StructFieldAccess.u32(s, at);
   }
 
   public static int umask(MemorySegment s, long at) {
-    return Fields.u32(s, at + 4);
+    return StructFieldAccess.u32(s, at + 4);
   }
 }

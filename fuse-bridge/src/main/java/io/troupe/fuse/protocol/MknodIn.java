@@ -16,14 +16,14 @@ public final class MknodIn {
   private MknodIn() {}
 
   public static int mode(MemorySegment s, long at) {
-    return Fields.u32(s, at);
+    return StructFieldAccess.u32(s, at);
   }
 
   public static int rdev(MemorySegment s, long at) {
-    return Fields.u32(s, at + 4);
+    return StructFieldAccess.u32(s, at + 4);
   }
 
   public static int umask(MemorySegment s, long at) {
-    return Fields.u32(s, at + 8);
+    return StructFieldAccess.u32(s, at + 8);
   }
 }

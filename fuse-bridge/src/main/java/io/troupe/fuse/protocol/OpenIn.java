@@ -25,11 +25,11 @@ public final class OpenIn {
 
   /** As given to open(2). */
   public static int flags(MemorySegment s, long at) {
-    return Fields.u32(s, at);
+    return StructFieldAccess.u32(s, at);
   }
 
   public static boolean killsPrivileges(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 4) & KILL_SUIDGID) != 0;
+    return (StructFieldAccess.u32(s, at + 4) & KILL_SUIDGID) != 0;
   }
 
   public static boolean isReadOnly(int flags) {
@@ -42,7 +42,7 @@ public final class OpenIn {
   }
 
   /** Whether the open updates the access time: it is read-only and lacks O_NOATIME. */
-  public static boolean marksAccess(int flags) {
+  public static boolean updatesAccessTime(int flags) {
     return isReadOnly(flags) && (flags & O_NOATIME) == 0;
   }
 

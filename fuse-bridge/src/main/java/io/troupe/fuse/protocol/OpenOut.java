@@ -25,16 +25,16 @@ public final class OpenOut {
   private OpenOut() {}
 
   public static void write(MemorySegment s, long at, long handle, int flags) {
-    Fields.u64(s, at, handle);
-    Fields.u32(s, at + 8, flags);
-    Fields.u32(s, at + 12, 0);
+    StructFieldAccess.u64(s, at, handle);
+    StructFieldAccess.u32(s, at + 8, flags);
+    StructFieldAccess.u32(s, at + 12, 0);
   }
 
   public static long handle(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 
   public static int flags(MemorySegment s, long at) {
-    return Fields.u32(s, at + 8);
+    return StructFieldAccess.u32(s, at + 8);
   }
 }

@@ -16,14 +16,14 @@ public final class ReadIn {
   private ReadIn() {}
 
   public static long handle(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 
   public static long offset(MemorySegment s, long at) {
-    return Fields.u64(s, at + 8);
+    return StructFieldAccess.u64(s, at + 8);
   }
 
   public static int size(MemorySegment s, long at) {
-    return Fields.u32(s, at + 16);
+    return StructFieldAccess.u32(s, at + 16);
   }
 }

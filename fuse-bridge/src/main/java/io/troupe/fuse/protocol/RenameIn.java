@@ -23,11 +23,11 @@ public final class RenameIn {
   private RenameIn() {}
 
   public static long newDirectory(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 
   /** Returns the flags of renameat2(2). Valid only for RENAME2. */
   public static int flags(MemorySegment s, long at) {
-    return Fields.u32(s, at + 8);
+    return StructFieldAccess.u32(s, at + 8);
   }
 }

@@ -18,19 +18,19 @@ public final class SeekIn {
   private SeekIn() {}
 
   public static long handle(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 
   public static long offset(MemorySegment s, long at) {
-    return Fields.u64(s, at + 8);
+    return StructFieldAccess.u64(s, at + 8);
   }
 
   /** Returns {@link #DATA} or {@link #HOLE}. The kernel handles the other values itself. */
   public static int whence(MemorySegment s, long at) {
-    return Fields.u32(s, at + 16);
+    return StructFieldAccess.u32(s, at + 16);
   }
 
   public static void writeReply(MemorySegment s, long at, long offset) {
-    Fields.u64(s, at, offset);
+    StructFieldAccess.u64(s, at, offset);
   }
 }

@@ -34,46 +34,46 @@ public final class SetAttrIn {
 
   /** Returns the mask of valid fields, made of this class's constants. */
   public static int valid(MemorySegment s, long at) {
-    return Fields.u32(s, at);
+    return StructFieldAccess.u32(s, at);
   }
 
   public static long size(MemorySegment s, long at) {
-    return Fields.u64(s, at + 16);
+    return StructFieldAccess.u64(s, at + 16);
   }
 
   public static long atimeSeconds(MemorySegment s, long at) {
-    return Fields.u64(s, at + 32);
+    return StructFieldAccess.u64(s, at + 32);
   }
 
   public static long mtimeSeconds(MemorySegment s, long at) {
-    return Fields.u64(s, at + 40);
+    return StructFieldAccess.u64(s, at + 40);
   }
 
   public static long ctimeSeconds(MemorySegment s, long at) {
-    return Fields.u64(s, at + 48);
+    return StructFieldAccess.u64(s, at + 48);
   }
 
   public static int atimeNanos(MemorySegment s, long at) {
-    return Fields.u32(s, at + 56);
+    return StructFieldAccess.u32(s, at + 56);
   }
 
   public static int mtimeNanos(MemorySegment s, long at) {
-    return Fields.u32(s, at + 60);
+    return StructFieldAccess.u32(s, at + 60);
   }
 
   public static int ctimeNanos(MemorySegment s, long at) {
-    return Fields.u32(s, at + 64);
+    return StructFieldAccess.u32(s, at + 64);
   }
 
   public static int mode(MemorySegment s, long at) {
-    return Fields.u32(s, at + 68);
+    return StructFieldAccess.u32(s, at + 68);
   }
 
   public static int uid(MemorySegment s, long at) {
-    return Fields.u32(s, at + 76);
+    return StructFieldAccess.u32(s, at + 76);
   }
 
   public static int gid(MemorySegment s, long at) {
-    return Fields.u32(s, at + 80);
+    return StructFieldAccess.u32(s, at + 80);
   }
 }

@@ -21,13 +21,13 @@ public final class StatFsOut {
   public static void write(
       MemorySegment s, long at, long totalBytes, long freeBytes, long files, long filesFree) {
     s.asSlice(at, BYTES).fill((byte) 0);
-    Fields.u64(s, at, totalBytes / BLOCK_BYTES);
-    Fields.u64(s, at + 8, freeBytes / BLOCK_BYTES);
-    Fields.u64(s, at + 16, freeBytes / BLOCK_BYTES);
-    Fields.u64(s, at + 24, files);
-    Fields.u64(s, at + 32, filesFree);
-    Fields.u32(s, at + 40, BLOCK_BYTES);
-    Fields.u32(s, at + 44, NAME_MAX);
-    Fields.u32(s, at + 48, BLOCK_BYTES);
+    StructFieldAccess.u64(s, at, totalBytes / BLOCK_BYTES);
+    StructFieldAccess.u64(s, at + 8, freeBytes / BLOCK_BYTES);
+    StructFieldAccess.u64(s, at + 16, freeBytes / BLOCK_BYTES);
+    StructFieldAccess.u64(s, at + 24, files);
+    StructFieldAccess.u64(s, at + 32, filesFree);
+    StructFieldAccess.u32(s, at + 40, BLOCK_BYTES);
+    StructFieldAccess.u32(s, at + 44, NAME_MAX);
+    StructFieldAccess.u32(s, at + 48, BLOCK_BYTES);
   }
 }

@@ -33,39 +33,44 @@ public final class StatxOut {
   private StatxOut() {}
 
   public static void write(
-      MemorySegment s, long at, Attributes a, long allocatedBytes, Validity validity) {
+      MemorySegment s,
+      long at,
+      Attributes a,
+      long allocatedBytes,
+      KernelCacheTimeout kernelCacheTimeout) {
     s.asSlice(at, BYTES).fill((byte) 0);
-    Fields.u64(s, at, validity.seconds());
-    Fields.u32(s, at + 8, validity.nanos());
+    StructFieldAccess.u64(s, at, kernelCacheTimeout.seconds());
+    StructFieldAccess.u32(s, at + 8, kernelCacheTimeout.nanos());
     long x = at + STATX;
-    Fields.u32(s, x, a.btime().isPresent() ? BASIC_STATS | BTIME : BASIC_STATS);
-    Fields.u32(s, x + 4, Attr.PREFERRED_IO_BYTES);
-    Fields.u32(s, x + 16, a.nlink());
-    Fields.u32(s, x + 20, a.uid());
-    Fields.u32(s, x + 24, a.gid());
-    Fields.u16(s, x + 28, a.mode());
-    Fields.u64(s, x + 32, a.inode());
-    Fields.u64(s, x + 40, a.sizeBytes());
-    Fields.u64(s, x + 48, (allocatedBytes + 511) >>> 9);
+    StructFieldAccess.u32(s, x, a.btime().isPresent() ? BASIC_STATS | BTIME : BASIC_STATS);
+    StructFieldAccess.u32(s, x + 4, Attr.PREFERRED_IO_BYTES);
+    StructFieldAccess.u32(s, x + 16, a.nlink());
+    StructFieldAccess.u32(s, x + 20, a.uid());
+    StructFieldAccess.u32(s, x + 24, a.gid());
+    StructFieldAccess.u16(s, x + 28, a.mode());
+    StructFieldAccess.u64(s, x + 32, a.inode());
+    StructFieldAccess.u64(s, x + 40, a.sizeBytes());
+    StructFieldAccess.u64(s, x + 48, (allocatedBytes + 511) >>> 9);
     time(s, x + 64, a.atime());
     a.btime().ifPresent(t -> time(s, x + 80, t));
     time(s, x + 96, a.ctime());
     time(s, x + 112, a.mtime());
     // Splits the device number from MKNOD like new_decode_dev() in linux/kdev_t.h.
-    Fields.u32(s, x + 128, (a.rdev() & 0xfff00) >>> 8);
-    Fields.u32(s, x + 132, (a.rdev() & 0xff) | ((a.rdev() >>> 12) & 0xfff00));
+    StructFieldAccess.u32(s, x + 128, (a.rdev() & 0xfff00) >>> 8);
+    StructFieldAccess.u32(s, x + 132, (a.rdev() & 0xff) | ((a.rdev() >>> 12) & 0xfff00));
   }
 
   /** Returns the birth time, or empty if the reply has none. */
   public static Optional<FileTime> btime(MemorySegment s, long at) {
     long x = at + STATX;
-    return (Fields.u32(s, x) & BTIME) == 0
+    return (StructFieldAccess.u32(s, x) & BTIME) == 0
         ? Optional.empty()
-        : Optional.of(new FileTime(Fields.u64(s, x + 80), Fields.u32(s, x + 88)));
+        : Optional.of(
+            new FileTime(StructFieldAccess.u64(s, x + 80), StructFieldAccess.u32(s, x + 88)));
   }
 
   private static void time(MemorySegment s, long at, FileTime t) {
-    Fields.u64(s, at, t.seconds());
-    Fields.u32(s, at + 8, t.nanos());
+    StructFieldAccess.u64(s, at, t.seconds());
+    StructFieldAccess.u32(s, at + 8, t.nanos());
   }
 }

@@ -4,7 +4,7 @@ import java.lang.foreign.MemorySegment;
 
 /**
  * A notification that puts data into the page cache, {@code fuse_notify_store_out}. It follows a
- * {@link ReplyHeader} with {@link #CODE} as error and 0 as unique.
+ * {@link FuseReplyHeader} with {@link #CODE} as error and 0 as unique.
  *
  * <pre>
  *   0           8            16         20        24
@@ -19,10 +19,10 @@ public final class StoreOut {
 
   /** Writes the notification without its data. */
   public static void writeHeader(MemorySegment s, long at, long inode, long offset, int bytes) {
-    Fields.u64(s, at, inode);
-    Fields.u64(s, at + 8, offset);
-    Fields.u32(s, at + 16, bytes);
-    Fields.u32(s, at + 20, 0);
+    StructFieldAccess.u64(s, at, inode);
+    StructFieldAccess.u64(s, at + 8, offset);
+    StructFieldAccess.u32(s, at + 16, bytes);
+    StructFieldAccess.u32(s, at + 20, 0);
   }
 
   /** Writes the notification for data at the start of a file. */

@@ -33,19 +33,19 @@ public final class WriteIn {
   private WriteIn() {}
 
   public static long handle(MemorySegment s, long at) {
-    return Fields.u64(s, at);
+    return StructFieldAccess.u64(s, at);
   }
 
   public static long offset(MemorySegment s, long at) {
-    return Fields.u64(s, at + 8);
+    return StructFieldAccess.u64(s, at + 8);
   }
 
   public static int size(MemorySegment s, long at) {
-    return Fields.u32(s, at + 16);
+    return StructFieldAccess.u32(s, at + 16);
   }
 
   public static boolean killsPrivileges(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 20) & KILL_SUIDGID) != 0;
+    return (StructFieldAccess.u32(s, at + 20) & KILL_SUIDGID) != 0;
   }
 
   /**
@@ -53,33 +53,34 @@ public final class WriteIn {
    * kernel knows. False for write-back of mapped pages.
    */
   public static boolean appends(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 32) & O_APPEND) != 0 && (Fields.u32(s, at + 20) & CACHE) == 0;
+    return (StructFieldAccess.u32(s, at + 32) & O_APPEND) != 0
+        && (StructFieldAccess.u32(s, at + 20) & CACHE) == 0;
   }
 
   public static boolean hasDirectFlag(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 32) & O_DIRECT) != 0;
+    return (StructFieldAccess.u32(s, at + 32) & O_DIRECT) != 0;
   }
 
   /** Whether the data bypasses the page cache. Only such writes name a lock owner. */
   public static boolean bypassesCache(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 20) & LOCK_OWNER) != 0;
+    return (StructFieldAccess.u32(s, at + 20) & LOCK_OWNER) != 0;
   }
 
   public static boolean syncsData(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 32) & O_DSYNC) != 0;
+    return (StructFieldAccess.u32(s, at + 32) & O_DSYNC) != 0;
   }
 
   public static boolean syncsAttributes(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 32) & O_SYNC) != 0;
+    return (StructFieldAccess.u32(s, at + 32) & O_SYNC) != 0;
   }
 
   /** Whether the file was opened with O_DIRECT, O_SYNC or O_DSYNC. */
   public static boolean isSynchronous(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 32) & (O_DIRECT | O_DSYNC)) != 0;
+    return (StructFieldAccess.u32(s, at + 32) & (O_DIRECT | O_DSYNC)) != 0;
   }
 
   public static void writeReply(MemorySegment s, long at, int written) {
-    Fields.u32(s, at, written);
-    Fields.u32(s, at + 4, 0);
+    StructFieldAccess.u32(s, at, written);
+    StructFieldAccess.u32(s, at + 4, 0);
   }
 }

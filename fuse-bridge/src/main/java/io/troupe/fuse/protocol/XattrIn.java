@@ -32,21 +32,21 @@ public final class XattrIn {
 
   /** Returns the size of the value to set, or of the caller's result buffer. */
   public static int size(MemorySegment s, long at) {
-    return Fields.u32(s, at);
+    return StructFieldAccess.u32(s, at);
   }
 
   /** Returns the flags of setxattr(2). Valid only for SETXATTR. */
   public static int flags(MemorySegment s, long at) {
-    return Fields.u32(s, at + 4);
+    return StructFieldAccess.u32(s, at + 4);
   }
 
   /** Whether setting this ACL must clear setgid. Valid only for SETXATTR with SETXATTR_EXT. */
   public static boolean killsSetGid(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 8) & KILL_SGID) != 0;
+    return (StructFieldAccess.u32(s, at + 8) & KILL_SGID) != 0;
   }
 
   public static void writeSizeReply(MemorySegment s, long at, int size) {
-    Fields.u32(s, at, size);
-    Fields.u32(s, at + 4, 0);
+    StructFieldAccess.u32(s, at, size);
+    StructFieldAccess.u32(s, at + 4, 0);
   }
 }

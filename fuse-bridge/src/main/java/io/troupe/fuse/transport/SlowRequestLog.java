@@ -1,7 +1,7 @@
 package io.troupe.fuse.transport;
 
 import io.troupe.actors.errors.Errno;
-import io.troupe.fuse.protocol.Opcode;
+import io.troupe.fuse.protocol.FuseOpcode;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +38,7 @@ final class SlowRequestLog {
   void replied(int opcode, long inode, int errno, long receivedNanos) {
     long nanos = now() - receivedNanos;
     // A blocking lock request waits for another program, not for the cluster.
-    if (nanos > SLOW_NANOS && opcode != Opcode.SETLKW) {
+    if (nanos > SLOW_NANOS && opcode != FuseOpcode.SETLKW) {
       report(opcode, inode, errno, nanos);
     }
   }
@@ -54,7 +54,7 @@ final class SlowRequestLog {
     log.accept(
         "event=slow-request operation=%s inode=%s duration-ms=%s result=%s suppressed=%s"
             .formatted(
-                Opcode.name(opcode),
+                FuseOpcode.name(opcode),
                 inode,
                 TimeUnit.NANOSECONDS.toMillis(nanos),
                 errno == 0 ? "ok" : Errno.ofCode(errno),

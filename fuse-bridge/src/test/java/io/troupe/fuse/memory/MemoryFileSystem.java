@@ -18,7 +18,7 @@ import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeStatistics;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.locks.ClientLocks;
-import io.troupe.gateway.locks.LockPort;
+import io.troupe.gateway.locks.FileLockBackend;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,18 +57,18 @@ public final class MemoryFileSystem implements InodeFileSystem {
       };
 
   private final @Nullable Executor executor;
-  private final Chunks chunks = new Chunks();
-  private final Map<Long, Node> nodes = new ConcurrentHashMap<>();
-  private final Map<Long, Node> handles = new ConcurrentHashMap<>();
+  private final NativeChunkPool nativeChunkPool = new NativeChunkPool();
+  private final Map<Long, MemoryInode> nodes = new ConcurrentHashMap<>();
+  private final Map<Long, MemoryInode> handles = new ConcurrentHashMap<>();
   private final AtomicLong nextInode = new AtomicLong(ROOT + 1);
   private final AtomicLong nextHandle = new AtomicLong(1);
 
   /** Locks are local, because there is no other client. */
-  private final ClientLocks locks = new ClientLocks(LockPort.NOBODY_ELSE, TIMER);
+  private final ClientLocks locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, TIMER);
 
   private MemoryFileSystem(@Nullable Executor executor) {
     this.executor = executor;
-    Node root = new Node(ROOT, FileType.DIRECTORY.bits() | 0777, chunks);
+    MemoryInode root = new MemoryInode(ROOT, FileType.DIRECTORY.bits() | 0777, nativeChunkPool);
     root.parent = root;
     nodes.put(ROOT, root);
   }
@@ -120,35 +120,35 @@ public final class MemoryFileSystem implements InodeFileSystem {
     return new FsException(errno, "");
   }
 
-  private Node node(long inode) {
-    Node n = nodes.get(inode);
+  private MemoryInode node(long inode) {
+    MemoryInode n = nodes.get(inode);
     if (n == null) {
       throw error(Errno.ESTALE);
     }
     return n;
   }
 
-  private Node directory(long inode) {
-    Node n = node(inode);
+  private MemoryInode directory(long inode) {
+    MemoryInode n = node(inode);
     if (!n.isDirectory()) {
       throw error(Errno.ENOTDIR);
     }
     return n;
   }
 
-  private Node handle(long handle) {
-    Node n = handles.get(handle);
+  private MemoryInode handle(long handle) {
+    MemoryInode n = handles.get(handle);
     if (n == null) {
       throw error(Errno.EBADF);
     }
     return n;
   }
 
-  private static Node present(@Nullable Node node) {
-    if (node == null) {
+  private static MemoryInode present(@Nullable MemoryInode memoryInode) {
+    if (memoryInode == null) {
       throw error(Errno.ENOENT);
     }
-    return node;
+    return memoryInode;
   }
 
   // ---- reads
@@ -157,7 +157,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
   public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
     return locked(
         () -> {
-          Node d = directory(parent);
+          MemoryInode d = directory(parent);
           return switch (name.toString()) {
             case "." -> d.attributes();
             case ".." -> present(d.parent).attributes();
@@ -176,13 +176,13 @@ public final class MemoryFileSystem implements InodeFileSystem {
       long inode, long afterCookie, int maxEntries) {
     return locked(
         () -> {
-          Node d = directory(inode);
+          MemoryInode d = directory(inode);
           List<DirectoryEntry> page = new ArrayList<>();
-          for (Node.Entry e : d.byCookie.tailMap(afterCookie, false).values()) {
+          for (MemoryInode.Entry e : d.byCookie.tailMap(afterCookie, false).values()) {
             if (page.size() == maxEntries) {
               return new DirectoryPage(page, present(d.parent).inode, false);
             }
-            page.add(new DirectoryEntry(e.name(), e.cookie(), e.node().attributes()));
+            page.add(new DirectoryEntry(e.name(), e.cookie(), e.memoryInode().attributes()));
           }
           return new DirectoryPage(page, present(d.parent).inode, true);
         });
@@ -192,7 +192,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
   public CompletionStage<Result<byte[]>> readLink(long inode) {
     return locked(
         () -> {
-          Node n = node(inode);
+          MemoryInode n = node(inode);
           if (n.type() != FileType.SYMLINK) {
             throw error(Errno.EINVAL);
           }
@@ -227,9 +227,9 @@ public final class MemoryFileSystem implements InodeFileSystem {
       long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges) {
     return call(
         () -> {
-          Content content = handle(handle).content;
-          if (!keepsSize && offset + length > content.size()) {
-            content.truncate(offset + length);
+          MemoryFileData memoryFileData = handle(handle).memoryFileData;
+          if (!keepsSize && offset + length > memoryFileData.size()) {
+            memoryFileData.truncate(offset + length);
           }
           return Done.DONE;
         });
@@ -240,7 +240,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
       long handle, long offset, long length, boolean clearPrivileges) {
     return call(
         () -> {
-          handle(handle).content.punch(offset, length);
+          handle(handle).memoryFileData.punch(offset, length);
           return Done.DONE;
         });
   }
@@ -248,12 +248,13 @@ public final class MemoryFileSystem implements InodeFileSystem {
   @Override
   public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
     return call(
-        () -> handle(handle).content.seek(offset, hole).orElseThrow(() -> error(Errno.ENXIO)));
+        () ->
+            handle(handle).memoryFileData.seek(offset, hole).orElseThrow(() -> error(Errno.ENXIO)));
   }
 
   @Override
   public CompletionStage<Result<Long>> allocatedBytes(Attributes file) {
-    return locked(() -> node(file.inode()).content.allocatedBytes());
+    return locked(() -> node(file.inode()).memoryFileData.allocatedBytes());
   }
 
   @Override
@@ -273,12 +274,12 @@ public final class MemoryFileSystem implements InodeFileSystem {
       long inode, Name name, byte[] value, XattrMode mode) {
     return locked(
         () -> {
-          Node n = node(inode);
-          boolean there = n.xattrs.containsKey(name);
-          if (mode == XattrMode.CREATE && there) {
+          MemoryInode n = node(inode);
+          boolean exists = n.xattrs.containsKey(name);
+          if (mode == XattrMode.CREATE && exists) {
             throw error(Errno.EEXIST);
           }
-          if (mode == XattrMode.REPLACE && !there) {
+          if (mode == XattrMode.REPLACE && !exists) {
             throw error(Errno.ENODATA);
           }
           n.xattrs.put(name, value);
@@ -291,7 +292,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
   public CompletionStage<Result<Done>> removeXattr(long inode, Name name) {
     return locked(
         () -> {
-          Node n = node(inode);
+          MemoryInode n = node(inode);
           if (n.xattrs.remove(name) == null) {
             throw error(Errno.ENODATA);
           }
@@ -307,14 +308,14 @@ public final class MemoryFileSystem implements InodeFileSystem {
       long parent, Name name, int mode, Caller caller, boolean exclusive, boolean truncate) {
     return locked(
         () -> {
-          Node there = directory(parent).child(name);
-          if (there == null) {
+          MemoryInode existing = directory(parent).child(name);
+          if (existing == null) {
             return opened(add(parent, name, FileType.REGULAR.bits() | mode, caller));
           }
           if (exclusive) {
             throw error(Errno.EEXIST);
           }
-          return openExisting(there, truncate);
+          return openExisting(existing, truncate);
         });
   }
 
@@ -323,7 +324,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
       long parent, Name name, int mode, int rdev, Caller caller) {
     return locked(
         () -> {
-          Node n = add(parent, name, mode, caller);
+          MemoryInode n = add(parent, name, mode, caller);
           n.rdev = rdev;
           return n.attributes();
         });
@@ -340,16 +341,16 @@ public final class MemoryFileSystem implements InodeFileSystem {
       long parent, Name name, byte[] target, Caller caller) {
     return locked(
         () -> {
-          Node n = add(parent, name, FileType.SYMLINK.bits() | 0777, caller);
+          MemoryInode n = add(parent, name, FileType.SYMLINK.bits() | 0777, caller);
           n.target = target;
           return n.attributes();
         });
   }
 
-  private Node add(long parent, Name name, int mode, Caller caller) {
-    Node d = directory(parent);
+  private MemoryInode add(long parent, Name name, int mode, Caller caller) {
+    MemoryInode d = directory(parent);
     requireFree(d, name);
-    Node n = new Node(nextInode.getAndIncrement(), mode, chunks);
+    MemoryInode n = new MemoryInode(nextInode.getAndIncrement(), mode, nativeChunkPool);
     n.uid = caller.uid();
     n.gid = caller.gid();
     if ((d.mode & 02000) != 0) {
@@ -366,7 +367,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
     return n;
   }
 
-  private static void requireFree(Node directory, Name name) {
+  private static void requireFree(MemoryInode directory, Name name) {
     if (directory.isRemoved()) {
       throw error(Errno.ENOENT);
     }
@@ -382,8 +383,8 @@ public final class MemoryFileSystem implements InodeFileSystem {
   public CompletionStage<Result<Attributes>> link(long inode, long newParent, Name newName) {
     return locked(
         () -> {
-          Node n = node(inode);
-          Node d = directory(newParent);
+          MemoryInode n = node(inode);
+          MemoryInode d = directory(newParent);
           if (n.isDirectory()) {
             throw error(Errno.EPERM);
           }
@@ -403,8 +404,8 @@ public final class MemoryFileSystem implements InodeFileSystem {
   public CompletionStage<Result<Done>> unlink(long parent, Name name) {
     return locked(
         () -> {
-          Node d = directory(parent);
-          Node n = present(d.child(name));
+          MemoryInode d = directory(parent);
+          MemoryInode n = present(d.child(name));
           if (n.isDirectory()) {
             throw error(Errno.EISDIR);
           }
@@ -419,8 +420,8 @@ public final class MemoryFileSystem implements InodeFileSystem {
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
     return locked(
         () -> {
-          Node d = directory(parent);
-          Node n = present(d.child(name));
+          MemoryInode d = directory(parent);
+          MemoryInode n = present(d.child(name));
           requireEmptyDirectory(n);
           d.remove(name);
           d.nlink--;
@@ -430,7 +431,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
         });
   }
 
-  private static void requireEmptyDirectory(Node n) {
+  private static void requireEmptyDirectory(MemoryInode n) {
     if (!n.isDirectory()) {
       throw error(Errno.ENOTDIR);
     }
@@ -439,16 +440,16 @@ public final class MemoryFileSystem implements InodeFileSystem {
     }
   }
 
-  private void dropName(Node n) {
+  private void dropName(MemoryInode n) {
     n.nlink = n.isDirectory() ? 0 : n.nlink - 1;
     n.changed();
     reap(n);
   }
 
-  private void reap(Node n) {
-    if (n.isRemoved() && n.opened == 0) {
+  private void reap(MemoryInode n) {
+    if (n.isRemoved() && n.openCount == 0) {
       nodes.remove(n.inode);
-      n.content.truncate(0);
+      n.memoryFileData.truncate(0);
     }
   }
 
@@ -457,10 +458,10 @@ public final class MemoryFileSystem implements InodeFileSystem {
       long parent, Name name, long newParent, Name newName, RenameMode mode) {
     return locked(
         () -> {
-          Node from = directory(parent);
-          Node to = directory(newParent);
-          Node moved = present(from.child(name));
-          Node there = to.child(newName);
+          MemoryInode from = directory(parent);
+          MemoryInode to = directory(newParent);
+          MemoryInode moved = present(from.child(name));
+          MemoryInode existing = to.child(newName);
           if (to.isRemoved()) {
             throw error(Errno.ENOENT);
           }
@@ -468,19 +469,24 @@ public final class MemoryFileSystem implements InodeFileSystem {
             throw error(Errno.EINVAL);
           }
           if (mode == RenameMode.EXCHANGE) {
-            exchange(from, name, moved, to, newName, present(there));
-          } else if (there != moved) {
-            if (mode == RenameMode.NO_REPLACE && there != null) {
+            exchange(from, name, moved, to, newName, present(existing));
+          } else if (existing != moved) {
+            if (mode == RenameMode.NO_REPLACE && existing != null) {
               throw error(Errno.EEXIST);
             }
-            move(from, name, moved, to, newName, there);
+            move(from, name, moved, to, newName, existing);
           }
           return Done.DONE;
         });
   }
 
   private void move(
-      Node from, Name name, Node moved, Node to, Name newName, @Nullable Node replaced) {
+      MemoryInode from,
+      Name name,
+      MemoryInode moved,
+      MemoryInode to,
+      Name newName,
+      @Nullable MemoryInode replaced) {
     if (replaced != null) {
       if (moved.isDirectory()) {
         requireEmptyDirectory(replaced);
@@ -501,7 +507,12 @@ public final class MemoryFileSystem implements InodeFileSystem {
   }
 
   private static void exchange(
-      Node from, Name name, Node moved, Node to, Name newName, Node other) {
+      MemoryInode from,
+      Name name,
+      MemoryInode moved,
+      MemoryInode to,
+      Name newName,
+      MemoryInode other) {
     if (from.isWithin(other)) {
       throw error(Errno.EINVAL);
     }
@@ -515,7 +526,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
     to.modified();
   }
 
-  private static void changeParent(Node n, Node from, Node to) {
+  private static void changeParent(MemoryInode n, MemoryInode from, MemoryInode to) {
     if (n.isDirectory() && from != to) {
       n.parent = to;
       from.nlink--;
@@ -529,7 +540,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
     return locked(
         () -> {
-          Node n = node(inode);
+          MemoryInode n = node(inode);
           change.mode().ifPresent(m -> n.mode = (n.mode & FileType.MASK) | (m & 07777));
           change.uid().ifPresent(u -> n.uid = u);
           change.gid().ifPresent(g -> n.gid = g);
@@ -551,7 +562,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
     return locked(
         () -> {
-          Node n = node(inode);
+          MemoryInode n = node(inode);
           if (n.isDirectory()) {
             throw error(Errno.EISDIR);
           }
@@ -561,13 +572,13 @@ public final class MemoryFileSystem implements InodeFileSystem {
           if (sizeBytes > MAX_FILE_BYTES) {
             throw error(Errno.EFBIG);
           }
-          cut(n, sizeBytes);
+          truncateNode(n, sizeBytes);
           return n.attributes();
         });
   }
 
-  private static void cut(Node n, long size) {
-    n.content.truncate(size);
+  private static void truncateNode(MemoryInode n, long size) {
+    n.memoryFileData.truncate(size);
     n.truncateEpoch++;
     n.modified();
   }
@@ -579,7 +590,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
     return locked(() -> openExisting(node(inode), truncate));
   }
 
-  private OpenedFile openExisting(Node n, boolean truncate) {
+  private OpenedFile openExisting(MemoryInode n, boolean truncate) {
     if (n.isDirectory()) {
       throw error(Errno.EISDIR);
     }
@@ -587,14 +598,14 @@ public final class MemoryFileSystem implements InodeFileSystem {
       throw error(Errno.EINVAL);
     }
     if (truncate) {
-      cut(n, 0);
+      truncateNode(n, 0);
     }
     return opened(n);
   }
 
-  private OpenedFile opened(Node n) {
+  private OpenedFile opened(MemoryInode n) {
     long handle = nextHandle.getAndIncrement();
-    n.opened++;
+    n.openCount++;
     handles.put(handle, n);
     return new OpenedFile(handle, n.attributes());
   }
@@ -602,7 +613,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
   @Override
   public CompletionStage<Result<Integer>> read(
       long handle, long offset, MemorySegment destination) {
-    return call(() -> handle(handle).content.read(offset, destination));
+    return call(() -> handle(handle).memoryFileData.read(offset, destination));
   }
 
   @Override
@@ -620,20 +631,20 @@ public final class MemoryFileSystem implements InodeFileSystem {
       long handle, MemorySegment source, boolean clearPrivileges) {
     return call(
         () -> {
-          Node n = handle(handle);
+          MemoryInode n = handle(handle);
           synchronized (n) {
-            long end = n.content.size();
+            long end = n.memoryFileData.size();
             write(n, end, source, clearPrivileges);
             return end;
           }
         });
   }
 
-  private void write(Node n, long offset, MemorySegment source, boolean clearPrivileges) {
+  private void write(MemoryInode n, long offset, MemorySegment source, boolean clearPrivileges) {
     if (offset + source.byteSize() > MAX_FILE_BYTES) {
       throw error(Errno.EFBIG);
     }
-    n.content.write(offset, source);
+    n.memoryFileData.write(offset, source);
     synchronized (this) {
       if (clearPrivileges) {
         n.clearPrivileges();
@@ -644,12 +655,12 @@ public final class MemoryFileSystem implements InodeFileSystem {
 
   @Override
   public CompletionStage<Result<Done>> flush(long handle) {
-    return call(() -> alive(handle));
+    return call(() -> requireOpen(handle));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return call(() -> alive(handle));
+    return call(() -> requireOpen(handle));
   }
 
   @Override
@@ -662,8 +673,8 @@ public final class MemoryFileSystem implements InodeFileSystem {
     return call(() -> Done.DONE);
   }
 
-  private Done alive(long handle) {
-    Node unused = handle(handle);
+  private Done requireOpen(long handle) {
+    MemoryInode unused = handle(handle);
     return Done.DONE;
   }
 
@@ -671,9 +682,9 @@ public final class MemoryFileSystem implements InodeFileSystem {
   public CompletionStage<Result<Done>> release(long handle) {
     return locked(
         () -> {
-          Node n = handle(handle);
+          MemoryInode n = handle(handle);
           handles.remove(handle);
-          n.opened--;
+          n.openCount--;
           reap(n);
           return Done.DONE;
         });

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.Name;
-import io.troupe.fuse.Intercepted;
+import io.troupe.fuse.FileSystemInterceptor;
 import io.troupe.fuse.memory.MemoryFileSystem;
+import io.troupe.fuse.protocol.FuseOpcode;
 import io.troupe.fuse.protocol.InitFlags;
 import io.troupe.fuse.protocol.InvalEntryOut;
-import io.troupe.fuse.protocol.Opcode;
-import io.troupe.fuse.protocol.Validity;
+import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.gateway.delegation.Delegations;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -20,21 +20,23 @@ import org.junit.jupiter.api.Timeout;
 /** A strict mount on kernels that lack a feature. */
 @Timeout(30)
 final class KernelVersionsTest {
-  private static final Validity SECOND = new Validity(1, 0);
-  private static final Caching CACHING = new Caching(SECOND, SECOND, Validity.NONE, true, true);
+  private static final KernelCacheTimeout SECOND = new KernelCacheTimeout(1, 0);
+  private static final KernelCachePolicy CACHING =
+      new KernelCachePolicy(SECOND, SECOND, KernelCacheTimeout.NONE, true, true);
   private static final int LINUX_6_1 = 37;
   private static final int LINUX_6_19 = 45;
 
   private final MemoryFileSystem memory = MemoryFileSystem.inline();
-  private final Intercepted calls =
-      new Intercepted(
+  private final FileSystemInterceptor calls =
+      new FileSystemInterceptor(
           memory,
           (method, arguments) ->
-              method.equals("delegations") ? Optional.of(new Held()) : Optional.empty());
-  private final Operations operations = new Operations(calls.fs(), CACHING, InstantSource.system());
-  private final ScriptedKernel kernel = new ScriptedKernel(operations);
+              method.equals("delegations") ? Optional.of(new StubDelegations()) : Optional.empty());
+  private final FuseOperationDispatcher fuseOperationDispatcher =
+      new FuseOperationDispatcher(calls.fs(), CACHING, InstantSource.system());
+  private final FakeFuseKernel kernel = new FakeFuseKernel(fuseOperationDispatcher);
 
-  private static final class Held implements Delegations {
+  private static final class StubDelegations implements Delegations {
     @Override
     public boolean areTaken() {
       return true;
@@ -52,17 +54,18 @@ final class KernelVersionsTest {
   }
 
   private void boot(int minor) {
-    assertThat(kernel.ask(Opcode.INIT, 0, 7, minor, 131072, -1, -1, new byte[44]).error()).isZero();
-    operations.notifyBy(kernel.channel());
+    assertThat(kernel.call(FuseOpcode.INIT, 0, 7, minor, 131072, -1, -1, new byte[44]).error())
+        .isZero();
+    fuseOperationDispatcher.startNotifications(kernel.channel());
   }
 
   @Test
   void missingNamesAreNotCachedIfTheKernelCannotInvalidateThem() {
     boot(LINUX_6_19);
-    kernel.answerSendsWith(-Errno.ENOENT.code());
+    kernel.setSendResult(-Errno.ENOENT.code());
 
     for (int i = 0; i < 20; i++) {
-      ScriptedKernel.Reply reply = kernel.ask(Opcode.LOOKUP, 1, "held");
+      FakeFuseKernel.Reply reply = kernel.call(FuseOpcode.LOOKUP, 1, "held");
       while (reply.error() == InvalEntryOut.CODE) {
         reply = kernel.reply();
       }
@@ -73,13 +76,13 @@ final class KernelVersionsTest {
   @Test
   void aRenamedDirectoryIsNotDroppedIfTheKernelCannotExpireIt() {
     boot(LINUX_6_1);
-    assertThat(kernel.ask(Opcode.MKDIR, 1, 0755, 0, "held").error()).isZero();
+    assertThat(kernel.call(FuseOpcode.MKDIR, 1, 0755, 0, "held").error()).isZero();
 
-    assertThat(kernel.ask(Opcode.RENAME, 1, 1L, "held", "new").error()).isZero();
+    assertThat(kernel.call(FuseOpcode.RENAME, 1, 1L, "held", "new").error()).isZero();
 
     // A notification would arrive in place of one of these replies.
     for (int i = 0; i < 500; i++) {
-      assertThat(kernel.ask(Opcode.LOOKUP, 1, "new").error()).isZero();
+      assertThat(kernel.call(FuseOpcode.LOOKUP, 1, "new").error()).isZero();
     }
   }
 
@@ -88,10 +91,10 @@ final class KernelVersionsTest {
     boot(LINUX_6_19);
     Init successor = new Init(CACHING);
 
-    successor.wasDone(LINUX_6_19, operations.offer().flags());
-    assertThat(successor.agreed(InitFlags.DIRECT_IO_ALLOW_MMAP)).isTrue();
+    successor.restore(LINUX_6_19, fuseOperationDispatcher.offer().flags());
+    assertThat(successor.hasNegotiated(InitFlags.DIRECT_IO_ALLOW_MMAP)).isTrue();
 
-    successor.wasDone(LINUX_6_19, InitFlags.DIRECT_IO_ALLOW_MMAP);
-    assertThat(successor.agreed(InitFlags.DIRECT_IO_ALLOW_MMAP)).isFalse();
+    successor.restore(LINUX_6_19, InitFlags.DIRECT_IO_ALLOW_MMAP);
+    assertThat(successor.hasNegotiated(InitFlags.DIRECT_IO_ALLOW_MMAP)).isFalse();
   }
 }

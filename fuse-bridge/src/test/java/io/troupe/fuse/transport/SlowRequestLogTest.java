@@ -3,7 +3,7 @@ package io.troupe.fuse.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
-import io.troupe.fuse.protocol.Opcode;
+import io.troupe.fuse.protocol.FuseOpcode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -20,19 +20,19 @@ final class SlowRequestLogTest {
 
   @Test
   void ignoresFastRequestsAndLockWaits() {
-    reply(Opcode.READ, 0, 5);
-    reply(Opcode.SETLKW, 0, 60);
+    reply(FuseOpcode.READ, 0, 5);
+    reply(FuseOpcode.SETLKW, 0, 60);
 
     assertThat(lines).isEmpty();
   }
 
   @Test
   void logsEachOperationOncePerIntervalAndCountsTheRest() {
-    reply(Opcode.FSYNC, 0, 6);
-    reply(Opcode.FSYNC, 0, 7);
-    reply(Opcode.READ, Errno.EIO.code(), 8);
+    reply(FuseOpcode.FSYNC, 0, 6);
+    reply(FuseOpcode.FSYNC, 0, 7);
+    reply(FuseOpcode.READ, Errno.EIO.code(), 8);
     now += TimeUnit.SECONDS.toNanos(10);
-    reply(Opcode.FSYNC, 0, 9);
+    reply(FuseOpcode.FSYNC, 0, 9);
 
     assertThat(lines)
         .containsExactly(

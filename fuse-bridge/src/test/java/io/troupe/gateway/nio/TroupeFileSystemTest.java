@@ -14,8 +14,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.fuse.memory.MemoryFileSystem;
-import io.troupe.testkit.FilesModel;
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.DifferentialFileSystemFuzzer;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -57,22 +57,23 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class TroupeFileSystemTest {
   private final MemoryFileSystem memory = MemoryFileSystem.inline();
-  private final TroupeFileSystem fs = InMemory.open(memory, 022);
+  private final TroupeFileSystem fs = InMemoryNioFixture.open(memory, 022);
   private final Path root = fs.getPath("/");
 
   @TempDir Path local;
 
   @Test
-  void doesWhatALocalOneDoes() throws IOException {
-    int umask = InMemory.umaskOf(local);
-    Seeds.each(
+  void behavesLikeALocalFileSystem() throws IOException {
+    int umask = InMemoryNioFixture.umaskOf(local);
+    SeededSimulationRunner.each(
         10,
         seed -> {
           try (var executor = Executors.newSingleThreadExecutor()) {
             MemoryFileSystem tested = MemoryFileSystem.on(executor);
-            TroupeFileSystem volume = InMemory.open(tested, umask);
+            TroupeFileSystem volume = InMemoryNioFixture.open(tested, umask);
             Path mirror = Files.createDirectories(local.resolve("seed-" + seed).resolve("model"));
-            FilesModel.run(Files.createDirectory(volume.getPath("/model")), mirror, seed, 600);
+            DifferentialFileSystemFuzzer.run(
+                Files.createDirectory(volume.getPath("/model")), mirror, seed, 600);
             volume.close();
             assertThat(tested.openHandles()).isZero();
           }
@@ -84,7 +85,7 @@ final class TroupeFileSystemTest {
     byte[] expected = new byte[7 << 20];
     new Random(1).nextBytes(expected);
     try (var executor = Executors.newSingleThreadExecutor();
-        TroupeFileSystem volume = InMemory.open(MemoryFileSystem.on(executor), 022)) {
+        TroupeFileSystem volume = InMemoryNioFixture.open(MemoryFileSystem.on(executor), 022)) {
       Path file = volume.getPath("/large");
       try (FileChannel channel = FileChannel.open(file, CREATE, WRITE)) {
         channel.write(ByteBuffer.wrap(expected, 0, 4 << 20));
@@ -134,7 +135,7 @@ final class TroupeFileSystemTest {
             request.run();
           }
         };
-    try (TroupeFileSystem volume = InMemory.open(MemoryFileSystem.on(executor), 022);
+    try (TroupeFileSystem volume = InMemoryNioFixture.open(MemoryFileSystem.on(executor), 022);
         FileChannel channel = FileChannel.open(volume.getPath("/large"), CREATE, WRITE)) {
       channel.write(ByteBuffer.allocate(4 << 20));
       holdsNext.set(true);
@@ -204,7 +205,7 @@ final class TroupeFileSystemTest {
   }
 
   @Test
-  void whatIsMadeBelongsToTheUserLessTheUmask() throws IOException {
+  void newFilesGetTheConfiguredOwnerAndUmask() throws IOException {
     Path made = Files.createDirectory(root.resolve("d"));
     Path own =
         Files.createFile(
@@ -222,7 +223,7 @@ final class TroupeFileSystemTest {
   }
 
   @Test
-  void keepsAttributesOfUsers() throws IOException {
+  void storesUserXattrs() throws IOException {
     Path file = Files.createFile(root.resolve("f"));
     UserDefinedFileAttributeView view =
         Files.getFileAttributeView(file, UserDefinedFileAttributeView.class);
@@ -241,7 +242,7 @@ final class TroupeFileSystemTest {
   }
 
   @Test
-  void aChannelKeepsToItsOptions() throws IOException {
+  void channelHonoursItsOpenOptions() throws IOException {
     Path file = root.resolve("f");
     try (FileChannel c = FileChannel.open(file, READ, WRITE, CREATE_NEW, DELETE_ON_CLOSE)) {
       assertThat(c.write(UTF_8.encode("0123456789"))).isEqualTo(10);
@@ -261,7 +262,7 @@ final class TroupeFileSystemTest {
   }
 
   @Test
-  void locksKeepOthersOfTheProcessOut() throws IOException {
+  void locksExcludeOtherChannelsOfTheProcess() throws IOException {
     Path file = Files.createFile(root.resolve("f"));
     try (FileChannel one = FileChannel.open(file, WRITE);
         FileChannel other = FileChannel.open(file, WRITE)) {
@@ -282,9 +283,10 @@ final class TroupeFileSystemTest {
   @Test
   void closingAnAsynchronousChannelFreesTheRangeOfAQueuedLock() throws IOException {
     Path file = Files.createFile(root.resolve("f"));
-    OpenMode mode = OpenMode.of(Set.of(WRITE));
+    NioOpenMode mode = NioOpenMode.of(Set.of(WRITE));
     List<Runnable> queued = new ArrayList<>();
-    var channel = new AsyncChannel(fs.open(TroupePath.of(file), mode, 0), mode, queued::add);
+    var channel =
+        new TroupeAsyncFileChannel(fs.open(TroupePath.of(file), mode, 0), mode, queued::add);
     var pending = channel.lock();
 
     channel.close();
@@ -297,13 +299,13 @@ final class TroupeFileSystemTest {
   }
 
   @Test
-  void whoWaitsForALockIsToldThatItsChannelWasClosed() throws Exception {
+  void closingAChannelFailsItsBlockedLockCall() throws Exception {
     Path file = Files.createFile(root.resolve("f"));
     LockOwner other = new LockOwner(0, 2, false);
     CompletableFuture<Object> waits;
     long inode;
     try (FileChannel channel = FileChannel.open(file, WRITE)) {
-      inode = ((TroupeChannel) channel).inode();
+      inode = ((TroupeFileChannel) channel).inode();
       assertThat(memory.locks().lock(inode, new Lock(other, 0, true, 0, 9, 1), false, 0))
           .isCompletedWithValue(Result.ok(false));
       waits =
@@ -341,7 +343,7 @@ final class TroupeFileSystemTest {
   }
 
   @Test
-  void closingItClosesWhatIsOpen() throws IOException {
+  void closeClosesOpenFiles() throws IOException {
     OutputStream out = Files.newOutputStream(root.resolve("f"));
     out.write(new byte[100_000]);
     FileChannel channel = FileChannel.open(root.resolve("f"));
@@ -353,14 +355,14 @@ final class TroupeFileSystemTest {
     assertThatThrownBy(() -> channel.size()).isInstanceOf(ClosedChannelException.class);
     assertThatThrownBy(() -> out.write(1)).isInstanceOf(ClosedChannelException.class);
     assertThatThrownBy(() -> Files.exists(root)).isInstanceOf(ClosedFileSystemException.class);
-    try (TroupeFileSystem again = InMemory.open(memory, 0)) {
+    try (TroupeFileSystem again = InMemoryNioFixture.open(memory, 0)) {
       assertThat(Files.size(again.getPath("/f"))).isEqualTo(100_000);
     }
   }
 
   @Test
   void movesToAnotherVolumeWithAllAttributes() throws IOException {
-    TroupeFileSystem other = InMemory.open();
+    TroupeFileSystem other = InMemoryNioFixture.open();
     Path file = Files.writeString(root.resolve("f"), "text");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw--w--w-"));
     Files.setAttribute(file, "user:a", new byte[] {1});
@@ -378,13 +380,16 @@ final class TroupeFileSystemTest {
   void aMoveOntoItselfThroughASecondFileSystemKeepsTheFile() throws IOException {
     Path file = Files.writeString(root.resolve("f"), "text");
 
-    Files.move(file, InMemory.open(memory, 022).getPath("/f"), StandardCopyOption.REPLACE_EXISTING);
+    Files.move(
+        file,
+        InMemoryNioFixture.open(memory, 022).getPath("/f"),
+        StandardCopyOption.REPLACE_EXISTING);
 
     assertThat(Files.readString(file)).isEqualTo("text");
   }
 
   @Test
-  void tellsItsSpace() throws IOException {
+  void reportsSpace() throws IOException {
     FileStore store = Files.getFileStore(root);
 
     assertThat(store.getTotalSpace())

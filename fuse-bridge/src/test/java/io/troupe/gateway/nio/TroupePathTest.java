@@ -3,7 +3,7 @@ package io.troupe.gateway.nio;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;
@@ -24,7 +24,7 @@ final class TroupePathTest {
   private static final List<String> PARTS = List.of("a", "b", "..", ".", "", "a.txt", "b-");
   private static final String GLOB = "ab.*?{},[]!-^\\/";
 
-  private final TroupeFileSystem fs = InMemory.open();
+  private final TroupeFileSystem fs = InMemoryNioFixture.open();
 
   private static String text(Random random) {
     StringBuilder text = new StringBuilder(random.nextInt(3) == 0 ? "/" : "");
@@ -64,9 +64,9 @@ final class TroupePathTest {
   }
 
   @Test
-  void areLikeThoseOfTheJdk() {
+  void pathsBehaveLikeJdkPaths() {
     FileSystem jdk = FileSystems.getDefault();
-    Seeds.each(
+    SeededSimulationRunner.each(
         5000,
         seed -> {
           Random random = new Random(seed);
@@ -96,7 +96,7 @@ final class TroupePathTest {
   @Test
   void globsAreLikeThoseOfTheJdk() {
     FileSystem jdk = FileSystems.getDefault();
-    Seeds.each(
+    SeededSimulationRunner.each(
         5000,
         seed -> {
           Random random = new Random(seed);
@@ -118,8 +118,8 @@ final class TroupePathTest {
   }
 
   @Test
-  void keepNamesThatAreNoText() {
-    Seeds.each(
+  void preservesNonUtf8Names() {
+    SeededSimulationRunner.each(
         5000,
         seed -> {
           Random random = new Random(seed);
@@ -134,13 +134,13 @@ final class TroupePathTest {
 
           assertThat(fs.getPath(path.toString())).isEqualTo(path);
           URI uri = path.toUri();
-          assertThat(Location.of(uri).path()).isEqualTo(path.toAbsolute().bytes());
+          assertThat(VolumeUri.parse(uri).path()).isEqualTo(path.toAbsolute().bytes());
           assertThat(new URI(uri.toString())).isEqualTo(uri);
         });
   }
 
   @Test
-  void refuseWhatNoNameCanHave() {
+  void rejectsInvalidCharactersAndForeignPaths() {
     assertThatThrownBy(() -> fs.getPath("a\0b")).isInstanceOf(InvalidPathException.class);
     assertThatThrownBy(() -> fs.getPath("a\uD800")).isInstanceOf(InvalidPathException.class);
     assertThatThrownBy(() -> fs.getPath("a").resolve(Path.of("b")))
@@ -149,11 +149,12 @@ final class TroupePathTest {
 
   @Test
   void urisNameNodeVolumeAndPath() {
-    Location.Place place = Location.of(URI.create("troupe://Node1:7600/my%20home/a%20b/c"));
+    VolumeUri.VolumeAndPath volumeAndPath =
+        VolumeUri.parse(URI.create("troupe://Node1:7600/my%20home/a%20b/c"));
 
-    assertThat(place.location()).isEqualTo(new Location("node1:7600", "my home"));
-    assertThat(new String(place.path(), StandardCharsets.UTF_8)).isEqualTo("/a b/c");
-    assertThat(place.location().uri(place.path()))
+    assertThat(volumeAndPath.volumeUri()).isEqualTo(new VolumeUri("node1:7600", "my home"));
+    assertThat(new String(volumeAndPath.path(), StandardCharsets.UTF_8)).isEqualTo("/a b/c");
+    assertThat(volumeAndPath.volumeUri().uri(volumeAndPath.path()))
         .isEqualTo(URI.create("troupe://node1:7600/my%20home/a%20b/c"));
     for (String wrong :
         List.of(
@@ -164,7 +165,7 @@ final class TroupePathTest {
             "troupe://node1:7600/home?a=b",
             "troupe:/home",
             "file:///home")) {
-      assertThatThrownBy(() -> Location.of(URI.create(wrong)))
+      assertThatThrownBy(() -> VolumeUri.parse(URI.create(wrong)))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining(wrong);
     }

@@ -30,7 +30,7 @@ public sealed interface LeaseEvent {
 
   /**
    * A message arrived for a cell that is not open here; the node should call {@link
-   * LeaseNode#open}.
+   * LeaseStateMachine#open}.
    */
   record Unopened(CellId cell) implements LeaseEvent {}
 
@@ -44,5 +44,5 @@ public sealed interface LeaseEvent {
    * The given node's clock and the local clock differ by more than twice the drift bound, so leases
    * are unsafe.
    */
-  record ClocksApart(NodeId node, long micros) implements LeaseEvent {}
+  record ClockSkew(NodeId node, long micros) implements LeaseEvent {}
 }

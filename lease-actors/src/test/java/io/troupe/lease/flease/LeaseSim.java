@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * bounded time and keep it.
  */
 final class LeaseSim {
-  static final Timing TIMING = new Timing(800_000, 60_000, 60_000, 3);
-  private static final Limits LIMITS = new Limits(10, 10, 100, 8);
+  static final LeaseTiming TIMING = new LeaseTiming(800_000, 60_000, 60_000, 3);
+  private static final LeaseResourceLimits LIMITS = new LeaseResourceLimits(10, 10, 100, 8);
   private static final long HOUR = 3_600_000_000L;
   private static final CellId CELL = new CellId("file/7");
 
@@ -39,7 +39,7 @@ final class LeaseSim {
     }
 
     /** Whether safety was violated, rather than only liveness. */
-    boolean isOfSafety() {
+    boolean isSafetyViolation() {
       String what = String.valueOf(getMessage());
       return what.contains("two holders") || what.contains("after Lease");
     }
@@ -57,8 +57,8 @@ final class LeaseSim {
   private final class Node {
     final NodeId id;
     final int index;
-    @Nullable LeaseNode core;
-    int life;
+    @Nullable LeaseStateMachine core;
+    int incarnation;
     long offset;
 
     /** Clock error beyond the drift bound. */
@@ -83,7 +83,7 @@ final class LeaseSim {
       return core != null;
     }
 
-    LeaseNode running() {
+    LeaseStateMachine running() {
       return Objects.requireNonNull(core);
     }
 
@@ -92,18 +92,24 @@ final class LeaseSim {
     }
 
     void start() {
-      life++;
+      incarnation++;
       core =
-          new LeaseNode(
-              id, random.nextLong(), TIMING, LIMITS, rules, e -> heard(this, life, e), clock());
-      tick(life);
+          new LeaseStateMachine(
+              id,
+              random.nextLong(),
+              TIMING,
+              LIMITS,
+              rules,
+              e -> onEvent(this, incarnation, e),
+              clock());
+      tick(incarnation);
     }
 
-    void tick(int ofLife) {
-      if (up() && life == ofLife) {
+    void tick(int expectedIncarnation) {
+      if (up() && incarnation == expectedIncarnation) {
         running().tick(clock());
         flush(this);
-        later(5_000 + random.nextLong(20_000), () -> tick(ofLife));
+        schedule(5_000 + random.nextLong(20_000), () -> tick(expectedIncarnation));
       }
     }
 
@@ -117,17 +123,17 @@ final class LeaseSim {
   }
 
   private final SplittableRandom random;
-  private final Rules rules;
+  private final LeaseSafetyRules rules;
   private final boolean jumps;
   private final List<Node> nodes = new ArrayList<>();
   private final PriorityQueue<Event> events = new PriorityQueue<>();
-  private final boolean[][] cut;
+  private final boolean[][] partitioned;
   private long time = 1_000_000_000_000L;
   private long numbers;
   private long steps;
 
   // Fault parameters.
-  private boolean calm;
+  private boolean stable;
   private int crashPerMille;
   private int lossPercent;
   private int repeatPercent;
@@ -152,23 +158,23 @@ final class LeaseSim {
    * @param jumps whether clocks may temporarily be an hour ahead; two holders are then allowed, but
    *     there must soon be a holder again
    */
-  LeaseSim(long seed, Rules rules, boolean jumps) {
+  LeaseSim(long seed, LeaseSafetyRules rules, boolean jumps) {
     this.jumps = jumps;
     this.random = new SplittableRandom(seed);
     this.rules = rules;
     int count = 3 + random.nextInt(3);
-    this.cut = new boolean[count][count];
+    this.partitioned = new boolean[count][count];
     view = new CellView(1, List.of(new NodeId(new UUID(0, 0))));
     for (int i = 0; i < count; i++) {
       nodes.add(new Node(i, view));
     }
-    view = new CellView(1, some());
+    view = new CellView(1, randomMembers());
     for (Node n : nodes) {
       n.offset = drift();
       n.view = view;
       n.start();
     }
-    trouble();
+    startFaultPhase();
   }
 
   /** Runs at least the given number of steps. */
@@ -224,7 +230,7 @@ final class LeaseSim {
     }
   }
 
-  private void later(long delay, Runnable action) {
+  private void schedule(long delay, Runnable action) {
     events.add(new Event(time + delay, numbers++, action));
   }
 
@@ -240,11 +246,11 @@ final class LeaseSim {
     };
   }
 
-  private Node any() {
+  private Node randomNode() {
     return nodes.get(random.nextInt(nodes.size()));
   }
 
-  private List<NodeId> some() {
+  private List<NodeId> randomMembers() {
     List<NodeId> members = new ArrayList<>();
     while (members.isEmpty()) {
       for (Node n : nodes) {
@@ -264,7 +270,7 @@ final class LeaseSim {
             (to, batch) -> {
               List<LeaseMessage> copy = List.copyOf(batch);
               transmit(from, to, copy);
-              if (!calm && chance(repeatPercent)) {
+              if (!stable && chance(repeatPercent)) {
                 transmit(from, to, copy);
               }
             });
@@ -272,14 +278,14 @@ final class LeaseSim {
 
   private void transmit(Node from, NodeId to, List<LeaseMessage> batch) {
     int target = (int) to.uuid().getLeastSignificantBits();
-    if (!calm && (chance(lossPercent) || cut[from.index][target])) {
+    if (!stable && (chance(lossPercent) || partitioned[from.index][target])) {
       return;
     }
     long takes = 100 + random.nextLong(delay);
-    if (!calm && random.nextInt(1000) < latePerMille) {
+    if (!stable && random.nextInt(1000) < latePerMille) {
       takes = random.nextLong(3 * TIMING.maxLease());
     }
-    later(
+    schedule(
         takes,
         () -> {
           Node n = nodes.get(target);
@@ -290,12 +296,12 @@ final class LeaseSim {
         });
   }
 
-  private void heard(Node n, int life, LeaseEvent event) {
+  private void onEvent(Node n, int incarnation, LeaseEvent event) {
     if (event instanceof LeaseEvent.Unopened) {
-      later(
+      schedule(
           random.nextLong(2_000),
           () -> {
-            if (n.up() && n.life == life) {
+            if (n.up() && n.incarnation == incarnation) {
               n.open();
               flush(n);
             }
@@ -305,19 +311,19 @@ final class LeaseSim {
       n.epochOnDisk = granted.epoch();
     }
     if (event instanceof LeaseEvent.Granted || event instanceof LeaseEvent.Lost) {
-      confirm(n, life);
+      confirm(n, incarnation);
     }
-    if (event instanceof LeaseEvent.ClocksApart apart && !jumps) {
+    if (event instanceof LeaseEvent.ClockSkew apart && !jumps) {
       throw new Violation("clocks are within their bounds, but " + apart);
     }
   }
 
   /** Confirms the lease after a random delay. In a fault phase the holder may hang. */
-  private void confirm(Node n, int life) {
-    later(
-        random.nextLong(calm || chance(70) ? TIMING.maxLease() / 3 : 3 * TIMING.maxLease()),
+  private void confirm(Node n, int incarnation) {
+    schedule(
+        random.nextLong(stable || chance(70) ? TIMING.maxLease() / 3 : 3 * TIMING.maxLease()),
         () -> {
-          if (n.up() && n.life == life) {
+          if (n.up() && n.incarnation == incarnation) {
             n.running().confirm(CELL, n.clock());
             flush(n);
           }
@@ -326,15 +332,15 @@ final class LeaseSim {
 
   /** All clocks, or one, are far ahead for a while. */
   private void jump() {
-    List<Node> wrong = chance(50) ? nodes : List.of(any());
+    List<Node> wrong = chance(50) ? nodes : List.of(randomNode());
     wrong.forEach(n -> n.ahead = HOUR);
-    later(random.nextLong(5 * TIMING.maxLease()), () -> wrong.forEach(n -> n.ahead = 0));
+    schedule(random.nextLong(5 * TIMING.maxLease()), () -> wrong.forEach(n -> n.ahead = 0));
   }
 
   // ---- fault phase
 
-  private void trouble() {
-    calm = false;
+  private void startFaultPhase() {
+    stable = false;
     crashPerMille = chance(30) ? 0 : 1 + random.nextInt(chance(70) ? 10 : 60);
     lossPercent = chance(50) ? 0 : random.nextInt(30);
     repeatPercent = chance(50) ? 0 : random.nextInt(30);
@@ -342,16 +348,16 @@ final class LeaseSim {
     delay = 200 + random.nextLong(chance(70) ? 10_000 : 50_000);
     long ends = time + (5 + random.nextInt(40)) * TIMING.maxLease();
     long pace = 5_000 + random.nextLong(chance(50) ? 40_000 : 400_000);
-    mischief(pace, ends);
+    injectFault(pace, ends);
   }
 
-  private void mischief(long pace, long ends) {
+  private void injectFault(long pace, long ends) {
     if (time >= ends) {
-      calmDown();
+      startStablePhase();
       return;
     }
-    later(1 + random.nextLong(pace), () -> mischief(pace, ends));
-    Node n = any();
+    schedule(1 + random.nextLong(pace), () -> injectFault(pace, ends));
+    Node n = randomNode();
     if (random.nextInt(1000) < crashPerMille) {
       crash(n);
     }
@@ -362,11 +368,11 @@ final class LeaseSim {
           jump();
         }
       }
-      case 3 -> cut[random.nextInt(nodes.size())][random.nextInt(nodes.size())] = true;
+      case 3 -> partitioned[random.nextInt(nodes.size())][random.nextInt(nodes.size())] = true;
       case 4 -> isolate(n);
       case 5 -> {
         if (chance(30)) {
-          join();
+          healPartitions();
         }
       }
       case 6 -> {
@@ -397,7 +403,7 @@ final class LeaseSim {
         if (chance(60)) {
           n.view = view;
         }
-        want(n, chance(80));
+        requestLease(n, chance(80));
       }
     }
   }
@@ -408,15 +414,15 @@ final class LeaseSim {
     boolean hears = chance(20);
     for (Node o : nodes) {
       if (o != cutOff) {
-        cut[cutOff.index][o.index] = true;
-        cut[o.index][cutOff.index] = !hears;
+        partitioned[cutOff.index][o.index] = true;
+        partitioned[o.index][cutOff.index] = !hears;
       }
     }
-    later(random.nextLong(2 * TIMING.maxLease()), this::join);
+    schedule(random.nextLong(2 * TIMING.maxLease()), this::healPartitions);
   }
 
-  private void join() {
-    for (boolean[] row : cut) {
+  private void healPartitions() {
+    for (boolean[] row : partitioned) {
       java.util.Arrays.fill(row, false);
     }
   }
@@ -426,9 +432,9 @@ final class LeaseSim {
       return;
     }
     n.core = null;
-    long away = chance(50) ? 1_000 : random.nextLong(2 * TIMING.maxLease());
-    later(
-        away,
+    long downtime = chance(50) ? 1_000 : random.nextLong(2 * TIMING.maxLease());
+    schedule(
+        downtime,
         () -> {
           if (!n.up()) {
             n.start();
@@ -436,7 +442,7 @@ final class LeaseSim {
         });
   }
 
-  private void want(Node n, boolean keep) {
+  private void requestLease(Node n, boolean keep) {
     if (n.up() && !quiet && n.view.members().contains(n.id)) {
       n.open();
       n.running().acquire(CELL, n.view, TIMING.maxLease(), keep, n.clock());
@@ -454,10 +460,10 @@ final class LeaseSim {
   private void handOver(Node n) {
     Optional<Lease> held = n.held();
     if (held.isPresent()) {
-      Optional<NodeId> successor = chance(50) ? Optional.of(any().id) : Optional.empty();
+      Optional<NodeId> successor = chance(50) ? Optional.of(randomNode().id) : Optional.empty();
       n.running().release(CELL, held.get().epoch(), successor, n.clock());
       if (chance(70)) {
-        want(n, true);
+        requestLease(n, true);
       }
       flush(n);
     }
@@ -471,7 +477,7 @@ final class LeaseSim {
       return;
     }
     if (closers.size() <= view.members().size() / 2) {
-      Node n = any();
+      Node n = randomNode();
       if (n.up() && view.members().contains(n.id) && !closers.contains(n.id)) {
         n.viewOnDisk = view.version() + 1;
         n.open();
@@ -480,19 +486,19 @@ final class LeaseSim {
         flush(n);
       }
     } else if (time + drift() > freeAt) {
-      view = new CellView(view.version() + 1, some());
+      view = new CellView(view.version() + 1, randomMembers());
       changing = false;
     }
   }
 
   // ---- stable phase
 
-  private void calmDown() {
-    calm = true;
+  private void startStablePhase() {
+    stable = true;
     nodes.forEach(n -> n.ahead = 0);
     quiet = false;
     delay = TIMING.timeout() / 4;
-    join();
+    healPartitions();
     for (Node n : nodes) {
       if (!n.up()) {
         n.start();
@@ -504,15 +510,16 @@ final class LeaseSim {
   private void settleView() {
     changeView();
     if (changing) {
-      later(1_000, this::settleView);
+      schedule(1_000, this::settleView);
       return;
     }
     for (Node n : nodes) {
       n.view = view;
-      want(n, true);
+      requestLease(n, true);
     }
-    long bound = TIMING.mute() + TIMING.maxLease() + 4 * TIMING.drift() + 30 * TIMING.timeout();
-    later(
+    long bound =
+        TIMING.mutePeriod() + TIMING.maxLease() + 4 * TIMING.drift() + 30 * TIMING.timeout();
+    schedule(
         bound,
         () -> {
           if (lastHeld < time - 2 * TIMING.drift()) {
@@ -520,13 +527,13 @@ final class LeaseSim {
                 "step " + steps + ": nobody holds " + bound + " µs after all is well");
           }
           long before = holders;
-          later(
+          schedule(
               2 * TIMING.maxLease(),
               () -> {
                 if (holders != before || lastHeld < time - 2 * TIMING.drift()) {
                   throw new Violation("step " + steps + ": the holder lost the lease in peace");
                 }
-                trouble();
+                startFaultPhase();
               });
         });
   }

@@ -2,14 +2,17 @@ package io.troupe.lease.flease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.lease.flease.Rules.Rule;
-import io.troupe.testkit.Seeds;
+import io.troupe.lease.flease.LeaseSafetyRules.Rule;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The protocol in the simulator: {@link Seeds} says how to replay a seed, or run more of them. */
+/**
+ * The protocol in the simulator: {@link SeededSimulationRunner} says how to replay a seed, or run
+ * more of them.
+ */
 final class LeaseSimTest {
   private static final long SEEDS = 10_000;
   private static final long STEPS = 500;
@@ -21,7 +24,7 @@ final class LeaseSimTest {
 
   private static final long MUTANTS = 500;
 
-  private static LeaseSim run(long seed, Rules rules, boolean jumps, long steps) {
+  private static LeaseSim run(long seed, LeaseSafetyRules rules, boolean jumps, long steps) {
     // Counter-based ballots expose bugs that clock-based ballots hide.
     LeaseSim sim = new LeaseSim(seed, seed % 2 == 0 ? rules : rules.countingBallots(), jumps);
     sim.run(steps);
@@ -29,13 +32,14 @@ final class LeaseSimTest {
   }
 
   @Test
-  void neverTwoHoldersAndAlwaysOneWhenAllIsWell() {
+  void atMostOneHolderAndExactlyOneWithoutFaults() {
     LongAdder steps = new LongAdder();
     LongAdder holders = new LongAdder();
-    Seeds.each(
+    SeededSimulationRunner.each(
         SEEDS,
         seed -> {
-          LeaseSim sim = run(seed, Rules.ALL, false, seed % 40 == 0 ? MANY_STEPS : STEPS);
+          LeaseSim sim =
+              run(seed, LeaseSafetyRules.ALL, false, seed % 40 == 0 ? MANY_STEPS : STEPS);
           steps.add(sim.steps());
           holders.add(sim.holders());
         });
@@ -45,25 +49,28 @@ final class LeaseSimTest {
   }
 
   @Test
-  void clocksThatWereFarAheadForAWhileKeepNobodyFromTheLease() {
-    Seeds.each(SEEDS / 40, seed -> run(seed, Rules.ALL, true, MANY_STEPS));
+  void temporaryClockJumpDoesNotBlockLease() {
+    SeededSimulationRunner.each(
+        SEEDS / 40, seed -> run(seed, LeaseSafetyRules.ALL, true, MANY_STEPS));
 
-    Rules without = Rules.without(Rule.FORGET_WRONG_TIME);
-    assertThat(Seeds.anyFails(MUTANTS, seed -> run(seed, without, true, MANY_STEPS))).isTrue();
+    LeaseSafetyRules without = LeaseSafetyRules.without(Rule.FORGET_WRONG_TIME);
+    assertThat(
+            SeededSimulationRunner.anyFails(MUTANTS, seed -> run(seed, without, true, MANY_STEPS)))
+        .isTrue();
   }
 
   @ParameterizedTest
   @EnumSource(value = Rule.class, names = "FORGET_WRONG_TIME", mode = EnumSource.Mode.EXCLUDE)
   void eachRuleIsNeeded(Rule rule) {
-    Rules without = Rules.without(rule);
+    LeaseSafetyRules without = LeaseSafetyRules.without(rule);
     assertThat(
-            Seeds.anyFails(
+            SeededSimulationRunner.anyFails(
                 MUTANTS,
                 seed -> {
                   try {
                     run(seed, without, false, MANY_STEPS);
                   } catch (LeaseSim.Violation found) {
-                    if (found.isOfSafety()) {
+                    if (found.isSafetyViolation()) {
                       throw found;
                     }
                   }
@@ -73,7 +80,7 @@ final class LeaseSimTest {
 
   @Test
   void aSeedReplays() {
-    assertThat(run(7, Rules.ALL, false, MANY_STEPS).holders())
-        .isEqualTo(run(7, Rules.ALL, false, MANY_STEPS).holders());
+    assertThat(run(7, LeaseSafetyRules.ALL, false, MANY_STEPS).holders())
+        .isEqualTo(run(7, LeaseSafetyRules.ALL, false, MANY_STEPS).holders());
   }
 }

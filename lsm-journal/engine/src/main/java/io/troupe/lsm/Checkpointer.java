@@ -14,21 +14,21 @@ import java.util.Optional;
  */
 final class Checkpointer {
 
-  private final EngineCore core;
+  private final LsmEngineContext core;
 
-  Checkpointer(EngineCore core) {
+  Checkpointer(LsmEngineContext core) {
     this.core = core;
   }
 
   /** Returns the sequence number of the last batch that is in the copy. */
   long copy(Disk target, Optional<Disk> earlier) throws IOException {
     core.checkOpen();
-    View view = core.views().acquire();
-    try (StoreCopy copy = StoreCopy.begin(target)) {
+    StoreReadView view = core.views().acquire();
+    try (StoreCopyWriter copy = StoreCopyWriter.begin(target)) {
       Version version = view.version();
       for (TableMeta table : version.all()) {
         core.checkOpen();
-        copy.take(core.disk(), TableFormat.fileName(table.number()), earlier);
+        copy.linkOrCopy(core.disk(), TableFormat.fileName(table.number()), earlier);
       }
       copy.finish(version, core.losses());
       return version.flushedSequence();

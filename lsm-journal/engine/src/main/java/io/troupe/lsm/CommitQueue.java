@@ -35,47 +35,47 @@ final class CommitQueue {
   private static final int MAX_SPINNING = Runtime.getRuntime().availableProcessors() - 1;
 
   private static final int FREE = 0;
-  private static final int BRIEFLY = 1; // held for a write without a sync
+  private static final int HELD_BRIEFLY = 1; // held for a write without a sync
   private static final int HELD = 2;
 
   private static final long STALL_CHECK_MILLIS = 50;
-  private static final long RELIEF_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long RECLAIM_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /**
    * Bounds the sleep before a pending sync, because a writer that finds the disk full does not wake
    * the log thread from it.
    */
-  private static final long LONGEST_SLEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_SLEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Shorter pauses are accumulated, because a thread cannot sleep for less. */
-  private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+  private static final long MIN_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   /** Interval at which a pause rechecks the rate limit. */
-  private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final StoreOptions options;
-  private final Engine engine;
-  private final ConcurrentLinkedQueue<Commit> queue = new ConcurrentLinkedQueue<>();
+  private final LsmEngine engine;
+  private final ConcurrentLinkedQueue<PendingCommit> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicBoolean closing = new AtomicBoolean();
   // FREE unless a thread is writing the log
-  private final AtomicInteger log = new AtomicInteger(FREE);
+  private final AtomicInteger logLock = new AtomicInteger(FREE);
   private final AtomicInteger spinning = new AtomicInteger();
 
   /** Sequence number up to which a checkpoint needs the memtables flushed. */
-  private final AtomicLong flushWanted = new AtomicLong();
+  private final AtomicLong flushTarget = new AtomicLong();
 
   private final Object progress = new Object();
-  private final List<Commit> group = new ArrayList<>(); // log thread only
+  private final List<PendingCommit> group = new ArrayList<>(); // log thread only
   private final Thread thread;
-  private final Runnable lead = this::lead;
+  private final Runnable drainInline = this::drainInline;
   private final Runnable wake = this::wake;
-  private long owedBytes; // log thread only
+  private long throttleDebtBytes; // log thread only
   private volatile boolean parked;
-  private volatile boolean parkedForGood; // not merely until a sync is due
+  private volatile boolean parkedIndefinitely; // not merely until a sync is due
   private volatile boolean ended;
 
-  CommitQueue(StoreOptions options, Engine engine) {
+  CommitQueue(StoreOptions options, LsmEngine engine) {
     this.options = options;
     this.engine = engine;
     this.thread = new Thread(this::run, "lsm-log");
@@ -99,12 +99,12 @@ final class CommitQueue {
   }
 
   /** Enqueues a commit, or fails it. Never blocks. */
-  void add(Commit commit) {
+  void add(PendingCommit commit) {
     add(commit, Volunteers.NONE);
   }
 
-  /** Like {@link #add(Commit)}, but offers to let the calling thread write the queue. */
-  void add(Commit commit, Volunteers volunteers) {
+  /** Like {@link #add(PendingCommit)}, but offers to let the calling thread write the queue. */
+  void add(PendingCommit commit, Volunteers volunteers) {
     if (closing.get()) {
       commit.fail(StoreException.Kind.CLOSED, "the store is closed");
       return;
@@ -121,7 +121,7 @@ final class CommitQueue {
     }
     queue.add(commit);
     // A lock holder checks the queue after unlocking, and then wakes the log thread.
-    if (parked && log.get() == FREE && !isTaken(volunteers)) {
+    if (parked && logLock.get() == FREE && !offerToCaller(volunteers)) {
       LockSupport.unpark(thread);
     }
     if (ended) {
@@ -130,9 +130,9 @@ final class CommitQueue {
   }
 
   /** Offers inline execution. Rejection by a full or stopped executor leaves the commit queued. */
-  private boolean isTaken(Volunteers volunteers) {
+  private boolean offerToCaller(Volunteers volunteers) {
     try {
-      return volunteers.take(lead, wake);
+      return volunteers.take(drainInline, wake);
     } catch (RejectedExecutionException e) {
       return false;
     }
@@ -144,13 +144,13 @@ final class CommitQueue {
    *
    * @return true if the commit is complete, false if the caller must enqueue it
    */
-  boolean writeAtOnce(Commit commit) {
-    if (!queue.isEmpty() || !take(commit.durability())) {
+  boolean tryWriteInline(PendingCommit commit) {
+    if (!queue.isEmpty() || !tryLockLog(commit.durability())) {
       return false;
     }
     boolean written = false;
     try {
-      if (queue.isEmpty() && !closing.get() && !ended && engine.isSimple(List.of(commit))) {
+      if (queue.isEmpty() && !closing.get() && !ended && engine.canWriteInline(List.of(commit))) {
         engine.write(List.of(commit));
         written = true;
       }
@@ -158,26 +158,26 @@ final class CommitQueue {
       engine.fail(new IOException("unexpected error during a commit: " + e, e));
       throw e;
     } finally {
-      release();
+      unlockLog();
     }
     return written;
   }
 
-  private boolean take(Durability durability) {
+  private boolean tryLockLog(Durability durability) {
     boolean brief = durability != Durability.SYNC;
-    int how = brief ? BRIEFLY : HELD;
-    return log.compareAndSet(FREE, how) || (brief && spin(how));
+    int lockMode = brief ? HELD_BRIEFLY : HELD;
+    return logLock.compareAndSet(FREE, lockMode) || (brief && spin(lockMode));
   }
 
   /** Spins for the log lock while it is held for an unsynced write. */
-  private boolean spin(int how) {
+  private boolean spin(int lockMode) {
     try {
       if (spinning.incrementAndGet() > MAX_SPINNING) {
         return false;
       }
       long begun = System.nanoTime();
-      while (log.get() != HELD && queue.isEmpty() && System.nanoTime() - begun < SPIN_NANOS) {
-        if (log.compareAndSet(FREE, how)) {
+      while (logLock.get() != HELD && queue.isEmpty() && System.nanoTime() - begun < SPIN_NANOS) {
+        if (logLock.compareAndSet(FREE, lockMode)) {
           return true;
         }
         Thread.onSpinWait();
@@ -192,15 +192,15 @@ final class CommitQueue {
    * Writes the first queued group on the calling thread if it needs only a write, a sync and
    * insertions. The log thread handles the rest.
    */
-  private void lead() {
-    if (queue.isEmpty() || !log.compareAndSet(FREE, HELD)) {
+  private void drainInline() {
+    if (queue.isEmpty() || !logLock.compareAndSet(FREE, HELD)) {
       return; // the lock holder checks the queue after unlocking
     }
-    List<Commit> first = new ArrayList<>();
+    List<PendingCommit> first = new ArrayList<>();
     try {
       if (!ended) {
-        long bytes = firstGroup(first);
-        if (engine.isSimple(first)) {
+        long bytes = peekGroup(first);
+        if (engine.canWriteInline(first)) {
           first.forEach(commit -> queue.remove());
           queuedBytes.addAndGet(-bytes);
           engine.write(first);
@@ -214,16 +214,16 @@ final class CommitQueue {
                   StoreException.Kind.FAILED, "the caller thread that was writing the log failed"));
       throw e;
     } finally {
-      release();
+      unlockLog();
     }
   }
 
   /**
    * Collects a group from the head of the queue and returns its size. Other threads only append.
    */
-  private long firstGroup(List<Commit> first) {
+  private long peekGroup(List<PendingCommit> first) {
     long bytes = 0;
-    for (Commit commit : queue) {
+    for (PendingCommit commit : queue) {
       long more = commit.batch().bytes();
       if (!first.isEmpty() && bytes + more > groupBytes()) {
         break;
@@ -238,9 +238,9 @@ final class CommitQueue {
     LockSupport.unpark(thread);
   }
 
-  private void release() {
-    log.set(FREE);
-    if (!queue.isEmpty() || closing.get() || (parkedForGood && engine.hasChores())) {
+  private void unlockLog() {
+    logLock.set(FREE);
+    if (!queue.isEmpty() || closing.get() || (parkedIndefinitely && engine.hasMaintenanceWork())) {
       LockSupport.unpark(thread);
     }
   }
@@ -252,7 +252,7 @@ final class CommitQueue {
    */
   @SuppressWarnings("WaitNotInLoop") // the caller rechecks its condition
   boolean flushUpTo(long wanted) {
-    flushWanted.accumulateAndGet(wanted, Math::max);
+    flushTarget.accumulateAndGet(wanted, Math::max);
     LockSupport.unpark(thread);
     synchronized (progress) {
       try {
@@ -265,17 +265,17 @@ final class CommitQueue {
   }
 
   private void rotateForCheckpoint() {
-    long wanted = flushWanted.get();
+    long wanted = flushTarget.get();
     if (wanted > 0) {
       engine.rotateUpTo(wanted);
       if (engine.isFlushed(wanted)) {
-        flushWanted.compareAndSet(wanted, 0);
+        flushTarget.compareAndSet(wanted, 0);
       }
     }
   }
 
   /** Wakes the threads that wait for background work. */
-  void progressed() {
+  void onBackgroundProgress() {
     synchronized (progress) {
       progress.notifyAll();
     }
@@ -285,7 +285,7 @@ final class CommitQueue {
   void close() {
     closing.set(true);
     LockSupport.unpark(thread);
-    Worker.join(thread);
+    StoreBackgroundWorker.joinUninterruptibly(thread);
     ended = true;
     rejectQueued();
   }
@@ -293,23 +293,23 @@ final class CommitQueue {
   private void run() {
     long groupBytes = groupBytes();
     while (true) {
-      if (!log.compareAndSet(FREE, HELD)) {
-        sleepBehindAnother();
+      if (!logLock.compareAndSet(FREE, HELD)) {
+        awaitLogLock();
         continue;
       }
       rotateForCheckpoint();
       boolean worked = writeGroup(groupBytes);
-      boolean lookAgain = false;
+      boolean retryReclaim = false;
       if (!worked) {
         if (closing.get()) {
           return; // keeps the lock, so that no other thread can write
         }
         engine.syncIfDue();
-        lookAgain = engine.relieve();
+        retryReclaim = engine.reclaimSpace();
       }
-      log.set(FREE);
+      logLock.set(FREE);
       if (!worked) {
-        sleep(lookAgain);
+        sleep(retryReclaim);
       }
     }
   }
@@ -321,7 +321,7 @@ final class CommitQueue {
   private boolean writeGroup(long groupBytes) {
     long bytes = 0;
     boolean sync = false;
-    for (Commit head = queue.peek();
+    for (PendingCommit head = queue.peek();
         head != null && (group.isEmpty() || bytes + head.batch().bytes() <= groupBytes);
         head = queue.peek()) {
       queue.remove();
@@ -332,11 +332,11 @@ final class CommitQueue {
     if (group.isEmpty()) {
       return false;
     }
-    holdBack(bytes);
+    throttle(bytes);
     // Subtract first: once a commit is complete, its bytes must no longer count against the limit.
     queuedBytes.addAndGet(-bytes);
     if (!sync) {
-      log.set(BRIEFLY);
+      logLock.set(HELD_BRIEFLY);
     }
     engine.write(group);
     group.clear();
@@ -344,49 +344,52 @@ final class CommitQueue {
   }
 
   /** Sleeps until there is something to do. */
-  private void sleep(boolean lookAgain) {
-    parkedForGood = !lookAgain;
+  private void sleep(boolean retryReclaim) {
+    parkedIndefinitely = !retryReclaim;
     parked = true;
     // Order matters. A writer that schedules a sync, finds the disk full or enqueues a commit
     // either sees the flags above or is seen below.
     long toSync = engine.nanosToSync();
-    if (queue.isEmpty() && !closing.get() && !engine.wantsRelief()) {
+    if (queue.isEmpty() && !closing.get() && !engine.isReclaimRequested()) {
       if (toSync >= 0) {
-        parkedForGood = false; // timed sleep: writers need not wake this thread for maintenance
+        parkedIndefinitely =
+            false; // timed sleep: writers need not wake this thread for maintenance
         LockSupport.parkNanos(
-            this, Math.min(toSync, lookAgain ? RELIEF_RETRY_NANOS : LONGEST_SLEEP_NANOS));
-      } else if (lookAgain) {
-        LockSupport.parkNanos(this, RELIEF_RETRY_NANOS);
+            this, Math.min(toSync, retryReclaim ? RECLAIM_RETRY_NANOS : MAX_SLEEP_NANOS));
+      } else if (retryReclaim) {
+        LockSupport.parkNanos(this, RECLAIM_RETRY_NANOS);
       } else {
         LockSupport.park(this);
       }
     }
     parked = false;
-    parkedForGood = false;
+    parkedIndefinitely = false;
   }
 
   /** Parks while a caller holds the log lock. That caller wakes this thread if work remains. */
-  private void sleepBehindAnother() {
-    parkedForGood = true;
+  private void awaitLogLock() {
+    parkedIndefinitely = true;
     parked = true;
-    if (log.get() != FREE) {
-      LockSupport.parkNanos(this, RELIEF_RETRY_NANOS);
+    if (logLock.get() != FREE) {
+      LockSupport.parkNanos(this, RECLAIM_RETRY_NANOS);
     }
     parked = false;
-    parkedForGood = false;
+    parkedIndefinitely = false;
   }
 
   /**
    * Applies backpressure: delays commits as background work falls behind, and finally stalls them.
    * The queue then fills and callers get OVERLOADED.
    */
-  private void holdBack(long bytes) {
-    if (owedBytes == 0 && engine.bytesPerSecond() == WriteRate.UNLIMITED && !engine.mustWait()) {
+  private void throttle(long bytes) {
+    if (throttleDebtBytes == 0
+        && engine.bytesPerSecond() == WriteThrottlePolicy.UNLIMITED
+        && !engine.mustStall()) {
       return;
     }
     long began = System.nanoTime();
     boolean interrupted = false;
-    while (engine.mustWait()) {
+    while (engine.mustStall()) {
       synchronized (progress) {
         try {
           progress.wait(STALL_CHECK_MILLIS);
@@ -398,27 +401,27 @@ final class CommitQueue {
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
-    owedBytes += bytes;
+    throttleDebtBytes += bytes;
     pause();
     engine.stalled(System.nanoTime() - began);
   }
 
   private void pause() {
-    while (owedBytes > 0) {
+    while (throttleDebtBytes > 0) {
       long rate = engine.bytesPerSecond();
-      if (rate == WriteRate.UNLIMITED) {
-        owedBytes = 0;
+      if (rate == WriteThrottlePolicy.UNLIMITED) {
+        throttleDebtBytes = 0;
         return;
       }
-      long nanos = (long) (owedBytes * 1e9 / rate);
-      if (nanos < SHORTEST_PAUSE_NANOS) {
+      long nanos = (long) (throttleDebtBytes * 1e9 / rate);
+      if (nanos < MIN_PAUSE_NANOS) {
         return;
       }
       long begun = System.nanoTime();
-      LockSupport.parkNanos(this, Math.min(nanos, LONGEST_PAUSE_NANOS));
-      owedBytes -= (long) ((System.nanoTime() - begun) * 1e-9 * rate);
+      LockSupport.parkNanos(this, Math.min(nanos, MAX_PAUSE_NANOS));
+      throttleDebtBytes -= (long) ((System.nanoTime() - begun) * 1e-9 * rate);
     }
-    owedBytes = Math.max(owedBytes, 0);
+    throttleDebtBytes = Math.max(throttleDebtBytes, 0);
   }
 
   /** Fails the queued commits after the log thread has stopped. */
@@ -428,7 +431,7 @@ final class CommitQueue {
         failure.isPresent() ? StoreException.Kind.FAILED : StoreException.Kind.CLOSED;
     String message =
         failure.map(e -> "the store failed: " + e.getMessage()).orElse("the store is closed");
-    for (Commit commit = queue.poll(); commit != null; commit = queue.poll()) {
+    for (PendingCommit commit = queue.poll(); commit != null; commit = queue.poll()) {
       queuedBytes.addAndGet(-commit.batch().bytes());
       commit.fail(kind, message);
     }

@@ -28,18 +28,18 @@ final class CompactionJob {
   private static final byte[] START = new byte[0];
 
   /** A key range and its output. A null {@code to} means no upper bound. */
-  private record Part(byte[] from, byte @Nullable [] to, TableMerge output) {}
+  private record Subcompaction(byte[] from, byte @Nullable [] to, OutputTableWriter output) {}
 
-  private final EngineCore core;
-  private final Versions versions;
-  private final Throttle throttle;
+  private final LsmEngineContext core;
+  private final ManifestUpdater manifestUpdater;
+  private final CompactionThrottle throttle;
   private final Compaction compaction;
-  private final View view; // pins the lower levels while they are queried
+  private final StoreReadView view; // pins the lower levels while they are queried
   private final int maxParts;
   private long[] snapshots = {};
   private RangeTombstones ranges = RangeTombstones.NONE; // from all input tables
-  private List<Part> parts = List.of();
-  private final ArrayDeque<Part> waiting = new ArrayDeque<>();
+  private List<Subcompaction> parts = List.of();
+  private final ArrayDeque<Subcompaction> waiting = new ArrayDeque<>();
   private int running;
   private @Nullable Throwable failure;
 
@@ -50,14 +50,14 @@ final class CompactionJob {
    * @param maxParts maximum number of subcompactions
    */
   CompactionJob(
-      EngineCore core,
-      Versions versions,
-      Throttle throttle,
+      LsmEngineContext core,
+      ManifestUpdater manifestUpdater,
+      CompactionThrottle throttle,
       Compaction compaction,
-      View view,
+      StoreReadView view,
       int maxParts) {
     this.core = core;
-    this.versions = versions;
+    this.manifestUpdater = manifestUpdater;
     this.throttle = throttle;
     this.compaction = compaction;
     this.view = view;
@@ -75,19 +75,19 @@ final class CompactionJob {
    */
   void run() throws IOException {
     if (compaction.kind() != Compaction.Kind.MERGE) {
-      versions.edit(edit(List.of()), core.views()::compacted);
+      manifestUpdater.edit(edit(List.of()), core.views()::compacted);
       return;
     }
     prepare();
     try {
-      while (help()) {
+      while (runNextPart()) {
         // until every part is claimed
       }
       await();
       install();
     } catch (NoSpaceException | StoreException e) {
-      for (Part part : parts) {
-        part.output().abandon();
+      for (Subcompaction subcompaction : parts) {
+        subcompaction.output().abandon();
       }
       throw e;
     }
@@ -96,18 +96,18 @@ final class CompactionJob {
   /**
    * Claims and runs one part; returns false if none is left. Failures are thrown by {@link #run}.
    */
-  boolean help() {
-    Part part;
+  boolean runNextPart() {
+    Subcompaction subcompaction;
     synchronized (waiting) {
-      part = waiting.poll();
-      if (part == null) {
+      subcompaction = waiting.poll();
+      if (subcompaction == null) {
         return false;
       }
       running++;
     }
     Throwable failed = null;
     try {
-      merge(part);
+      merge(subcompaction);
     } catch (IOException | RuntimeException | Error e) {
       failed = e;
     }
@@ -138,15 +138,15 @@ final class CompactionJob {
       }
     }
     ranges = RangeTombstones.union(lists);
-    List<byte[]> cuts = cuts();
+    List<byte[]> splitKeys = splitKeys();
     parts = new ArrayList<>();
-    for (int i = 0; i <= cuts.size(); i++) {
+    for (int i = 0; i <= splitKeys.size(); i++) {
       parts.add(
-          new Part(
-              i == 0 ? START : cuts.get(i - 1),
-              i == cuts.size() ? null : cuts.get(i),
-              new TableMerge(
-                  core, versions.nextFile(), compaction.outputLevel(), throttle::merged)));
+          new Subcompaction(
+              i == 0 ? START : splitKeys.get(i - 1),
+              i == splitKeys.size() ? null : splitKeys.get(i),
+              new OutputTableWriter(
+                  core, manifestUpdater.nextFile(), compaction.outputLevel(), throttle::merged)));
     }
     synchronized (waiting) {
       failure = null;
@@ -158,9 +158,9 @@ final class CompactionJob {
   }
 
   /** Returns input table boundaries that split the job into parts of similar size. */
-  private List<byte[]> cuts() {
+  private List<byte[]> splitKeys() {
     long partBytes = Math.max(compaction.bytes() / maxParts, 4 * core.options().tableBytes());
-    List<byte[]> cuts = new ArrayList<>();
+    List<byte[]> splitKeys = new ArrayList<>();
     long bytes = 0;
     double share =
         compaction.lower().isEmpty()
@@ -168,43 +168,49 @@ final class CompactionJob {
             : (double) compaction.bytes()
                 / compaction.lower().stream().mapToLong(TableMeta::bytes).sum();
     for (TableMeta table : compaction.lower()) {
-      if (bytes >= partBytes && cuts.size() + 1 < maxParts) {
-        cuts.add(table.smallest());
+      if (bytes >= partBytes && splitKeys.size() + 1 < maxParts) {
+        splitKeys.add(table.smallest());
         bytes = 0;
       }
       bytes += (long) (table.bytes() * share);
     }
-    return cuts;
+    return splitKeys;
   }
 
-  private void merge(Part part) throws IOException {
+  private void merge(Subcompaction subcompaction) throws IOException {
     Version version = view.version();
     List<MergeCursor.Opening> sources = new ArrayList<>();
     for (TableMeta table : compaction.inputs()) {
-      if (!table.endsBefore(part.from())
-          && (part.to() == null || Arrays.compareUnsigned(table.smallest(), part.to()) < 0)) {
-        sources.add(() -> core.tables().ascending(table.number(), part.from(), false));
+      if (!table.endsBefore(subcompaction.from())
+          && (subcompaction.to() == null
+              || Arrays.compareUnsigned(table.smallest(), subcompaction.to()) < 0)) {
+        sources.add(() -> core.tables().ascending(table.number(), subcompaction.from(), false));
       }
     }
     try (EntryCursor merged = MergeCursor.opened(sources, false)) {
       var kept =
           new VersionFilter(
-              part.to() == null ? merged : new Until(merged, part.to()),
+              subcompaction.to() == null
+                  ? merged
+                  : new UpperBoundCursor(merged, subcompaction.to()),
               snapshots,
               ranges,
-              deeper(version));
-      part.output()
+              lowerLevels(version));
+      subcompaction
+          .output()
           .write(
               kept,
               VersionFilter.ranges(
-                  ranges.within(part.from(), part.to()), snapshots, deeper(version)),
+                  ranges.within(subcompaction.from(), subcompaction.to()),
+                  snapshots,
+                  lowerLevels(version)),
               compaction.index(),
               new OutputCuts(
                   CompactionPicker.grandparents(version, compaction), core.options().tableBytes()));
     }
   }
 
-  private Deeper deeper(Version version) {
+  private Deeper lowerLevels(Version version) {
     return new Deeper(
         version, compaction.index(), compaction.outputLevel(), core.tables()::mayHave);
   }
@@ -237,14 +243,14 @@ final class CompactionJob {
   private void install() throws IOException {
     List<VersionEdit.Added> added = new ArrayList<>();
     long bytes = 0;
-    for (Part part : parts) {
-      added.addAll(part.output().added());
-      bytes += part.output().bytes();
+    for (Subcompaction subcompaction : parts) {
+      added.addAll(subcompaction.output().added());
+      bytes += subcompaction.output().bytes();
     }
     core.disk().sync();
-    versions.edit(edit(added), core.views()::compacted);
+    manifestUpdater.edit(edit(added), core.views()::compacted);
     core.counters().compacted(compaction.bytes(), bytes);
-    core.space().changed();
+    core.space().invalidate();
   }
 
   private VersionEdit edit(List<VersionEdit.Added> written) {
@@ -261,6 +267,6 @@ final class CompactionJob {
           new VersionEdit.Removed(compaction.index(), compaction.outputLevel(), table.number()));
     }
     return new VersionEdit(
-        List.of(), added, removed, 0, 0, written.isEmpty() ? 0 : versions.nextFile().get());
+        List.of(), added, removed, 0, 0, written.isEmpty() ? 0 : manifestUpdater.nextFile().get());
   }
 }

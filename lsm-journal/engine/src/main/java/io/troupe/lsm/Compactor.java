@@ -22,55 +22,55 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 final class Compactor {
 
-  private final EngineCore core;
-  private final Versions versions;
-  private final Throttle throttle;
-  private final Object picking = new Object();
+  private final LsmEngineContext core;
+  private final ManifestUpdater manifestUpdater;
+  private final CompactionThrottle throttle;
+  private final Object pickLock = new Object();
   private final Busy busy = new Busy();
   private final Map<Integer, RangeTombstones> ranges = new HashMap<>();
-  private Version rangesOf = Version.empty();
+  private Version rangesVersion = Version.empty();
   private final List<CompactionJob> jobs = new CopyOnWriteArrayList<>();
 
-  Compactor(EngineCore core, Versions versions, Throttle throttle) {
+  Compactor(LsmEngineContext core, ManifestUpdater manifestUpdater, CompactionThrottle throttle) {
     this.core = core;
-    this.versions = versions;
+    this.manifestUpdater = manifestUpdater;
     this.throttle = throttle;
   }
 
   /** Performs the most urgent compaction work and deletes obsolete tables. */
-  Engine.Step compact() throws IOException {
+  LsmEngine.StepResult compact() throws IOException {
     deleteObsolete();
     for (CompactionJob job : jobs) {
-      if (job.help()) {
-        return Engine.Step.MORE;
+      if (job.runNextPart()) {
+        return LsmEngine.StepResult.MORE;
       }
     }
     Optional<CompactionJob> begun = begin();
     if (begun.isEmpty()) {
-      return Engine.Step.IDLE;
+      return LsmEngine.StepResult.IDLE;
     }
     core.background().compact(); // other threads may find work that does not conflict
     try {
       finish(begun.get());
     } catch (NoSpaceException e) {
       core.blockedBySpace(true);
-      return Engine.Step.NO_SPACE;
+      return LsmEngine.StepResult.NO_SPACE;
     }
     core.blockedBySpace(false);
     deleteObsolete();
     core.background().compact(); // other threads may have been waiting for these tables
-    return Engine.Step.MORE;
+    return LsmEngine.StepResult.MORE;
   }
 
   /**
    * Picks a compaction that does not conflict with those running. Pass the job to {@link #finish}.
    */
   Optional<CompactionJob> begin() throws IOException {
-    synchronized (picking) {
+    synchronized (pickLock) {
       if (core.failed()) {
         return Optional.empty();
       }
-      View view = core.views().acquire();
+      StoreReadView view = core.views().acquire();
       Optional<CompactionJob> job = Optional.empty();
       try {
         job =
@@ -80,7 +80,7 @@ final class Compactor {
                     busy,
                     new CompactionPicker.Circumstances(
                         core.snapshots().all(),
-                        !core.hasRoom(),
+                        !core.hasFreeSpace(),
                         index -> ranges(view.version(), index)))
                 .map(compaction -> begin(compaction, view));
         return job;
@@ -94,9 +94,9 @@ final class Compactor {
 
   /** Returns the range tombstones in an index's tables, cached per version. */
   private RangeTombstones ranges(Version version, int index) throws IOException {
-    if (version != rangesOf) {
+    if (version != rangesVersion) {
       ranges.clear();
-      rangesOf = version;
+      rangesVersion = version;
     }
     RangeTombstones known = ranges.get(index);
     if (known == null) {
@@ -114,11 +114,11 @@ final class Compactor {
     return known;
   }
 
-  private CompactionJob begin(Compaction compaction, View view) {
+  private CompactionJob begin(Compaction compaction, StoreReadView view) {
     busy.begin(compaction);
     var job =
         new CompactionJob(
-            core, versions, throttle, compaction, view, core.options().compactionThreads());
+            core, manifestUpdater, throttle, compaction, view, core.options().compactionThreads());
     jobs.add(job);
     return job;
   }
@@ -127,7 +127,7 @@ final class Compactor {
   void finish(CompactionJob job) throws IOException {
     try {
       core.space()
-          .retried(
+          .retryWithReserve(
               () -> {
                 job.run();
                 return job;
@@ -135,7 +135,7 @@ final class Compactor {
     } finally {
       jobs.remove(job);
       job.close();
-      synchronized (picking) {
+      synchronized (pickLock) {
         busy.end(job.compaction());
       }
     }
@@ -148,7 +148,7 @@ final class Compactor {
         next = core.views().pollObsolete()) {
       core.tables().forget(next.get());
       core.disk().delete(TableFormat.fileName(next.get()));
-      core.space().changed();
+      core.space().invalidate();
     }
   }
 }

@@ -34,21 +34,26 @@ public final class LogTail implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
   private final WalTail log;
-  private final Indices indices;
+  private final IndexRegistry indexRegistry;
   private final LongSupplier limit;
-  private final Runnable more;
-  private final Tails tails;
+  private final Runnable onAvailable;
+  private final LogTailRegistry logTailRegistry;
   private final AtomicBoolean waiting = new AtomicBoolean();
   private boolean closed;
-  private volatile boolean refused;
+  private volatile boolean callbackFailureLogged;
 
-  LogTail(WalTail log, Indices indices, LongSupplier limit, Runnable more, Tails tails) {
+  LogTail(
+      WalTail log,
+      IndexRegistry indexRegistry,
+      LongSupplier limit,
+      Runnable onAvailable,
+      LogTailRegistry logTailRegistry) {
     this.log = log;
-    this.indices = indices;
+    this.indexRegistry = indexRegistry;
     this.limit = limit;
-    this.more = more;
-    this.tails = tails;
-    tails.add(this);
+    this.onAvailable = onAvailable;
+    this.logTailRegistry = logTailRegistry;
+    logTailRegistry.add(this);
   }
 
   /**
@@ -74,7 +79,7 @@ public final class LogTail implements AutoCloseable {
     } catch (WalTail.GoneException e) {
       throw new StoreException(StoreException.Kind.COMPACTED, String.valueOf(e.getMessage()), e);
     } catch (IOException e) {
-      throw Readers.readFailure(e);
+      throw StoreReadPath.readFailure(e);
     }
   }
 
@@ -86,11 +91,11 @@ public final class LogTail implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    tails.remove(this);
+    logTailRegistry.remove(this);
     try {
       log.close();
     } catch (IOException e) {
-      throw Readers.readFailure(e);
+      throw StoreReadPath.readFailure(e);
     }
   }
 
@@ -101,10 +106,10 @@ public final class LogTail implements AutoCloseable {
   void signal() {
     if (waiting.compareAndSet(true, false)) {
       try {
-        more.run();
+        onAvailable.run();
       } catch (RuntimeException e) {
-        if (!refused) {
-          refused = true;
+        if (!callbackFailureLogged) {
+          callbackFailureLogged = true;
           LOG.warn("a log tail's callback failed: {}", e.toString());
         }
         waiting.set(true); // retry on the next commit
@@ -119,7 +124,7 @@ public final class LogTail implements AutoCloseable {
       if (walk.kind() != WalFormat.DECLARE) {
         operations.add(
             new LoggedBatch.Operation(
-                indices.byId(walk.index()),
+                indexRegistry.byId(walk.index()),
                 walk.kind(),
                 Arrays.copyOfRange(walk.array(), walk.keyAt(), walk.keyAt() + walk.keyLength()),
                 Arrays.copyOfRange(

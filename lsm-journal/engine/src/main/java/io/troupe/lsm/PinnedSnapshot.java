@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class PinnedSnapshot implements Snapshot {
 
-  private final Readers readers;
+  private final StoreReadPath storeReadPath;
   private final long sequence;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  PinnedSnapshot(Readers readers, long sequence) {
-    this.readers = readers;
+  PinnedSnapshot(StoreReadPath storeReadPath, long sequence) {
+    this.storeReadPath = storeReadPath;
     this.sequence = sequence;
   }
 
@@ -29,32 +29,32 @@ final class PinnedSnapshot implements Snapshot {
 
   @Override
   public Optional<byte[]> get(Index index, byte[] key) {
-    return readers.get(index, key, pinned());
+    return storeReadPath.get(index, key, pinned());
   }
 
   @Override
-  public <T> @Nullable T read(Index index, byte[] key, ValueReader<T> look) {
-    return readers.read(index, key, pinned(), look);
+  public <T> @Nullable T read(Index index, byte[] key, ValueReader<T> reader) {
+    return storeReadPath.read(index, key, pinned(), reader);
   }
 
   @Override
   public Optional<Versioned> getVersioned(Index index, byte[] key) {
-    return readers.getVersioned(index, key, pinned());
+    return storeReadPath.getVersioned(index, key, pinned());
   }
 
   @Override
   public Cursor cursor(Index index, KeyRange range) {
-    return readers.cursor(index, range, pinned(), false);
+    return storeReadPath.cursor(index, range, pinned(), false);
   }
 
   @Override
   public Cursor cursorReverse(Index index, KeyRange range) {
-    return readers.cursor(index, range, pinned(), true);
+    return storeReadPath.cursor(index, range, pinned(), true);
   }
 
   @Override
   public Materialisation materialise(Path directory, Selection selection) throws IOException {
-    Materialiser copy = materialiser(FileDisk.in(directory), selection);
+    SnapshotExporter copy = exporter(FileDisk.in(directory), selection);
     Thread thread = new Thread(copy::run, "lsm-materialise");
     thread.setDaemon(true);
     thread.start();
@@ -62,14 +62,14 @@ final class PinnedSnapshot implements Snapshot {
   }
 
   /** Creates an exporter that the caller runs on its own thread. */
-  Materialiser materialiser(Disk target, Selection selection) {
-    return readers.materialiser(pinned(), target, selection);
+  SnapshotExporter exporter(Disk target, Selection selection) {
+    return storeReadPath.exporter(pinned(), target, selection);
   }
 
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
-      readers.unpin(sequence);
+      storeReadPath.unpin(sequence);
     }
   }
 

@@ -29,8 +29,8 @@ final class PointLookup {
   private final long sequence;
   private final Found found;
   private long bound; // highest sequence number still to search
-  private long covered; // newest covering range tombstone seen
-  private boolean counting;
+  private long tombstoneSequence; // newest covering range tombstone seen
+  private boolean hasDeltas;
   private long sum;
   private long newest; // sequence number of the newest delta
 
@@ -44,7 +44,8 @@ final class PointLookup {
   /**
    * The newest value up to a sequence number, {@link #DELETED}, or null when there is no version.
    */
-  static byte @Nullable [] find(TableCache tables, View view, int index, byte[] key, long sequence)
+  static byte @Nullable [] find(
+      TableCache tables, StoreReadView view, int index, byte[] key, long sequence)
       throws IOException {
     var found = new Found();
     if (!find(tables, view, index, key, sequence, found)) {
@@ -63,15 +64,16 @@ final class PointLookup {
    * @throws StoreException if a delta applies to a value that is not a counter
    */
   static boolean find(
-      TableCache tables, View view, int index, byte[] key, long sequence, Found found)
+      TableCache tables, StoreReadView view, int index, byte[] key, long sequence, Found found)
       throws IOException {
     var lookup = new PointLookup(key, sequence, found);
-    return lookup.in(tables, view, index) ? lookup.answer() : lookup.sum();
+    return lookup.search(tables, view, index) ? lookup.resolve() : lookup.sum();
   }
 
   /** Returns the newest value up to {@code sequence} with its sequence number, if any. */
   static Optional<Versioned> versioned(
-      TableCache tables, View view, int index, byte[] key, long sequence) throws IOException {
+      TableCache tables, StoreReadView view, int index, byte[] key, long sequence)
+      throws IOException {
     var found = new Found();
     if (!find(tables, view, index, key, sequence, found)) {
       return Optional.empty();
@@ -85,13 +87,13 @@ final class PointLookup {
   }
 
   /** Whether a version was found that needs no older one. */
-  private boolean in(TableCache tables, View view, int index) throws IOException {
-    if (in(view.active(), index)) {
+  private boolean search(TableCache tables, StoreReadView view, int index) throws IOException {
+    if (search(view.active(), index)) {
       return true;
     }
     List<Memtable> frozen = view.frozen();
-    for (int i = 0; i < frozen.size() && covered == 0; i++) {
-      if (in(frozen.get(i), index)) {
+    for (int i = 0; i < frozen.size() && tombstoneSequence == 0; i++) {
+      if (search(frozen.get(i), index)) {
         return true;
       }
     }
@@ -99,32 +101,34 @@ final class PointLookup {
     long hash = TableCache.hash(key);
     List<List<TableMeta>> levels = version.levels(index);
     List<TableMeta> level0 = levels.get(0);
-    for (int i = 0; i < level0.size() && covered == 0; i++) {
-      if (level0.get(i).covers(key) && in(tables, level0.get(i), hash)) {
+    for (int i = 0; i < level0.size() && tombstoneSequence == 0; i++) {
+      if (level0.get(i).covers(key) && search(tables, level0.get(i), hash)) {
         return true;
       }
     }
-    for (int level = 1; level < Version.LEVELS && covered == 0; level++) {
+    for (int level = 1; level < Version.LEVELS && tombstoneSequence == 0; level++) {
       List<TableMeta> sorted = levels.get(level);
       if (sorted.isEmpty()) {
         continue;
       }
       int at = Version.firstReaching(sorted, key);
-      if (at < sorted.size() && sorted.get(at).covers(key) && in(tables, sorted.get(at), hash)) {
+      if (at < sorted.size()
+          && sorted.get(at).covers(key)
+          && search(tables, sorted.get(at), hash)) {
         return true;
       }
     }
     return false;
   }
 
-  private boolean in(Memtable memtable, int index) {
+  private boolean search(Memtable memtable, int index) {
     GrowingTombstones ranges = memtable.ranges(index);
     if (ranges != null) {
-      covered = ranges.newest(key, sequence);
+      tombstoneSequence = ranges.newest(key, sequence);
     }
     SkipList list = memtable.list(index);
     while (list != null && list.find(key, bound, found)) {
-      if (counts()) {
+      if (isFinalVersion()) {
         return true;
       }
       if (bound == 0) {
@@ -134,12 +138,12 @@ final class PointLookup {
     return false;
   }
 
-  private boolean in(TableCache tables, TableMeta table, long hash) throws IOException {
+  private boolean search(TableCache tables, TableMeta table, long hash) throws IOException {
     if (table.ranges() > 0) {
-      covered = tables.ranges(table.number()).newest(key, sequence);
+      tombstoneSequence = tables.ranges(table.number()).newest(key, sequence);
     }
     while (tables.find(table.number(), key, hash, bound, found)) {
-      if (counts()) {
+      if (isFinalVersion()) {
         return true;
       }
       if (bound == 0) {
@@ -150,8 +154,8 @@ final class PointLookup {
   }
 
   /** Whether the version just found ends the search. If not, releases it. */
-  private boolean counts() {
-    if (found.sequence() < covered) {
+  private boolean isFinalVersion() {
+    if (found.sequence() < tombstoneSequence) {
       found.release();
       bound = 0;
       return false;
@@ -160,15 +164,15 @@ final class PointLookup {
       return true;
     }
     sum += Delta.at(found.valueMemory(), found.valueOffset());
-    newest = counting ? newest : found.sequence();
-    counting = true;
+    newest = hasDeltas ? newest : found.sequence();
+    hasDeltas = true;
     bound = found.sequence() - 1;
     found.release();
     return false;
   }
 
-  private boolean answer() {
-    if (!counting) {
+  private boolean resolve() {
+    if (!hasDeltas) {
       return true;
     }
     if (found.kind() == Kind.PUT) {
@@ -176,7 +180,7 @@ final class PointLookup {
       long value = length == Delta.BYTES ? Delta.at(found.valueMemory(), found.valueOffset()) : 0;
       found.release();
       if (length != Delta.BYTES) {
-        throw noCounter(key, length);
+        throw notACounter(key, length);
       }
       sum += value;
     } else {
@@ -186,13 +190,13 @@ final class PointLookup {
   }
 
   private boolean sum() {
-    if (counting) {
+    if (hasDeltas) {
       found.set(Kind.PUT, newest, MemorySegment.ofArray(Delta.value(sum)), 0, Delta.BYTES);
     }
-    return counting;
+    return hasDeltas;
   }
 
-  private static StoreException noCounter(byte[] key, int valueLength) {
+  private static StoreException notACounter(byte[] key, int valueLength) {
     return new StoreException(
         StoreException.Kind.NO_COUNTER,
         "key "

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadOnlyStore implements Reader, AutoCloseable {
 
-  private static final Background NOTHING =
-      new Background() {
+  private static final BackgroundWorkScheduler NO_BACKGROUND_WORK =
+      new BackgroundWorkScheduler() {
         @Override
         public void flush() {}
 
@@ -32,17 +32,18 @@ public final class ReadOnlyStore implements Reader, AutoCloseable {
       };
 
   private final Closeable lock;
-  private final EngineCore core;
+  private final LsmEngineContext core;
   private final BlockCache blocks;
-  private final Readers readers;
+  private final StoreReadPath storeReadPath;
   private final List<Index> indices;
 
-  private ReadOnlyStore(Closeable lock, EngineCore core, BlockCache blocks, Indices indices) {
+  private ReadOnlyStore(
+      Closeable lock, LsmEngineContext core, BlockCache blocks, IndexRegistry indexRegistry) {
     this.lock = lock;
     this.blocks = blocks;
     this.core = core;
-    this.readers = new Readers(core, indices);
-    this.indices = indices.all();
+    this.storeReadPath = new StoreReadPath(core, indexRegistry);
+    this.indices = indexRegistry.all();
   }
 
   static ReadOnlyStore open(Disk disk, StoreOptions options) throws IOException {
@@ -50,13 +51,13 @@ public final class ReadOnlyStore implements Reader, AutoCloseable {
     Closeable lock = disk.lock();
     boolean done = false;
     try {
-      var recovery = new Recovery(disk, options, memory);
-      Recovery.Loaded loaded = recovery.load();
+      var recovery = new LsmStoreRecovery(disk, options, memory);
+      LsmStoreRecovery.LoadedState loaded = recovery.load();
       if (loaded.version().isEmpty()) {
         throw new IOException("there is no store in the directory");
       }
-      var views =
-          new Views(
+      var readViewRegistry =
+          new ReadViewRegistry(
               new Memtable(Long.MAX_VALUE, recovery.slabs()),
               loaded.memtables(),
               loaded.version().get(),
@@ -64,13 +65,13 @@ public final class ReadOnlyStore implements Reader, AutoCloseable {
       var blocks = new BlockCache(options.blockCacheBytes());
       var tables = new TableCache(disk, blocks, options.maxOpenTables(), memory);
       var core =
-          new EngineCore(
+          new LsmEngineContext(
               disk,
               options,
-              NOTHING,
+              NO_BACKGROUND_WORK,
               System::nanoTime,
-              new Space(disk, options.reserveBytes(), System::nanoTime),
-              views,
+              new DiskSpaceGuard(disk, options.reserveBytes(), System::nanoTime),
+              readViewRegistry,
               tables,
               Losses.load(disk),
               memory,
@@ -101,32 +102,32 @@ public final class ReadOnlyStore implements Reader, AutoCloseable {
 
   /** Returns the sequence number of the newest commit. */
   public long lastSequence() {
-    return core.visible();
+    return core.visibleSequence();
   }
 
   @Override
   public Optional<byte[]> get(Index index, byte[] key) {
-    return readers.get(index, key, -1);
+    return storeReadPath.get(index, key, -1);
   }
 
   @Override
-  public <T> @Nullable T read(Index index, byte[] key, ValueReader<T> look) {
-    return readers.read(index, key, -1, look);
+  public <T> @Nullable T read(Index index, byte[] key, ValueReader<T> reader) {
+    return storeReadPath.read(index, key, -1, reader);
   }
 
   @Override
   public Optional<Versioned> getVersioned(Index index, byte[] key) {
-    return readers.getVersioned(index, key, -1);
+    return storeReadPath.getVersioned(index, key, -1);
   }
 
   @Override
   public Cursor cursor(Index index, KeyRange range) {
-    return readers.cursor(index, range, -1, false);
+    return storeReadPath.cursor(index, range, -1, false);
   }
 
   @Override
   public Cursor cursorReverse(Index index, KeyRange range) {
-    return readers.cursor(index, range, -1, true);
+    return storeReadPath.cursor(index, range, -1, true);
   }
 
   /** Closes the store and releases the directory lock. */

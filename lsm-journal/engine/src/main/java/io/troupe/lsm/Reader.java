@@ -20,11 +20,12 @@ public interface Reader {
   /**
    * Reads the value of a key without copying it.
    *
-   * @param look called with the value at most once, on the calling thread; its exceptions propagate
-   * @return the result of {@code look}, or null if the key has no value
+   * @param reader called with the value at most once, on the calling thread; its exceptions
+   *     propagate
+   * @return the result of {@code reader}, or null if the key has no value
    * @throws StoreException as for {@link #get}
    */
-  <T> @Nullable T read(Index index, byte[] key, ValueReader<T> look);
+  <T> @Nullable T read(Index index, byte[] key, ValueReader<T> reader);
 
   /** Like {@link #get}, but also returns the sequence number of the commit that wrote the value. */
   Optional<Versioned> getVersioned(Index index, byte[] key);

@@ -29,26 +29,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Store implements Reader, AutoCloseable {
 
-  private final Engine engine;
+  private final LsmEngine engine;
   private final CommitQueue commits;
   private final AtomicBoolean closing = new AtomicBoolean();
-  private final Worker flusher;
-  private final List<Worker> compactors = new ArrayList<>();
-  private final Worker preparer;
-  private final SecondThread inserter = SecondThread.thread();
+  private final StoreBackgroundWorker flusher;
+  private final List<StoreBackgroundWorker> compactors = new ArrayList<>();
+  private final StoreBackgroundWorker preparer;
+  private final MemtableInsertHelper inserter = MemtableInsertHelper.threaded();
   private final CompletionStage<IOException> failed;
   private volatile Volunteers volunteers = Volunteers.NONE;
 
   private Store(Disk disk, StoreOptions options) throws IOException {
-    this.engine = Engine.open(disk, options, new Signals(), System::nanoTime);
-    this.failed = engine.whenFailed().thenApplyAsync(cause -> cause, Store::onThreadOfItsOwn);
+    this.engine = LsmEngine.open(disk, options, new WorkerScheduler(), System::nanoTime);
+    this.failed = engine.whenFailed().thenApplyAsync(cause -> cause, Store::runOnNewThread);
     this.commits = new CommitQueue(options, engine);
-    this.flusher = new Worker("lsm-flush", engine::flush, commits::progressed, engine::fail);
+    this.flusher =
+        new StoreBackgroundWorker(
+            "lsm-flush", engine::flush, commits::onBackgroundProgress, engine::fail);
     for (int i = 1; i <= options.compactionThreads(); i++) {
       compactors.add(
-          new Worker("lsm-compact-" + i, engine::compact, commits::progressed, engine::fail));
+          new StoreBackgroundWorker(
+              "lsm-compact-" + i, engine::compact, commits::onBackgroundProgress, engine::fail));
     }
-    this.preparer = new Worker("lsm-prepare", engine::prepare, commits::progressed, engine::fail);
+    this.preparer =
+        new StoreBackgroundWorker(
+            "lsm-prepare", engine::prepare, commits::onBackgroundProgress, engine::fail);
   }
 
   /**
@@ -85,7 +90,8 @@ public final class Store implements Reader, AutoCloseable {
    *     removed; the directory cannot be opened, but the restore can be retried
    */
   public static long restore(Path checkpoint, Path directory) throws IOException {
-    return Restore.run(FileDisk.readOnly(checkpoint), FileDisk.in(directory), StoreOptions.small());
+    return CheckpointRestorer.run(
+        FileDisk.readOnly(checkpoint), FileDisk.in(directory), StoreOptions.small());
   }
 
   /** Opens the store on a disk. */
@@ -94,7 +100,7 @@ public final class Store implements Reader, AutoCloseable {
     store.inserter.start();
     store.commits.start();
     store.flusher.start();
-    store.compactors.forEach(Worker::start);
+    store.compactors.forEach(StoreBackgroundWorker::start);
     store.preparer.start();
     return store;
   }
@@ -133,7 +139,7 @@ public final class Store implements Reader, AutoCloseable {
    * @throws IllegalArgumentException if the batch uses an index of another store
    */
   public CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
-    Commit commit = begin(batch, durability);
+    PendingCommit commit = begin(batch, durability);
     if (!commit.done().isDone()) {
       commits.add(commit, volunteers);
     }
@@ -145,9 +151,9 @@ public final class Store implements Reader, AutoCloseable {
    * idle and no sync is due. That takes a few microseconds and saves two wake-ups.
    */
   public CompletionStage<Long> commitHere(WriteBatch batch) {
-    Commit commit = begin(batch, Durability.OS);
+    PendingCommit commit = begin(batch, Durability.OS);
     boolean syncDue = engine.nanosToSync() == 0;
-    if (!commit.done().isDone() && (syncDue || !commits.writeAtOnce(commit))) {
+    if (!commit.done().isDone() && (syncDue || !commits.tryWriteInline(commit))) {
       commits.add(commit, volunteers);
     }
     return commit.done();
@@ -162,14 +168,14 @@ public final class Store implements Reader, AutoCloseable {
    * @throws StoreException if the commit failed
    */
   public long commitAndWait(WriteBatch batch, Durability durability) {
-    Commit commit = begin(batch, durability);
-    if (!commit.done().isDone() && !commits.writeAtOnce(commit)) {
+    PendingCommit commit = begin(batch, durability);
+    if (!commit.done().isDone() && !commits.tryWriteInline(commit)) {
       commits.add(commit);
     }
     return commit.await();
   }
 
-  private Commit begin(WriteBatch batch, Durability durability) {
+  private PendingCommit begin(WriteBatch batch, Durability durability) {
     List<Index> indices = batch.indices();
     for (int i = 0; i < indices.size(); i++) {
       checkIndex(indices.get(i));
@@ -178,9 +184,9 @@ public final class Store implements Reader, AutoCloseable {
       checkIndex(expected.index());
     }
     try {
-      return new Commit(batch, durability, new CompletableFuture<>(), engine.observe(batch));
+      return new PendingCommit(batch, durability, new CompletableFuture<>(), engine.observe(batch));
     } catch (StoreException e) {
-      return new Commit(batch, durability, CompletableFuture.failedFuture(e));
+      return new PendingCommit(batch, durability, CompletableFuture.failedFuture(e));
     }
   }
 
@@ -196,8 +202,8 @@ public final class Store implements Reader, AutoCloseable {
   }
 
   @Override
-  public <T> @Nullable T read(Index index, byte[] key, ValueReader<T> look) {
-    return engine.read(index, key, -1, look);
+  public <T> @Nullable T read(Index index, byte[] key, ValueReader<T> reader) {
+    return engine.read(index, key, -1, reader);
   }
 
   @Override
@@ -305,7 +311,7 @@ public final class Store implements Reader, AutoCloseable {
 
   /** Whether the disk has enough free space to accept puts. Cheap; up to 100 ms stale. */
   public boolean hasRoom() {
-    return engine.hasRoom();
+    return engine.hasFreeSpace();
   }
 
   /**
@@ -365,14 +371,14 @@ public final class Store implements Reader, AutoCloseable {
     }
     commits.close();
     engine.stopMerging();
-    List<Worker> workers = new ArrayList<>(compactors);
+    List<StoreBackgroundWorker> workers = new ArrayList<>(compactors);
     workers.add(flusher);
     workers.add(preparer);
-    for (Worker worker : workers) {
+    for (StoreBackgroundWorker worker : workers) {
       worker.stop();
-      Worker.join(worker.thread());
+      StoreBackgroundWorker.joinUninterruptibly(worker.thread());
     }
-    inserter.stop().ifPresent(Worker::join);
+    inserter.stop().ifPresent(StoreBackgroundWorker::joinUninterruptibly);
     try {
       engine.close();
     } catch (IOException e) {
@@ -384,13 +390,13 @@ public final class Store implements Reader, AutoCloseable {
    * Runs a failure callback on a new thread, because the failing thread may hold the log lock or be
    * joined by {@link #close}.
    */
-  private static void onThreadOfItsOwn(Runnable telling) {
+  private static void runOnNewThread(Runnable callback) {
     try {
-      Thread thread = new Thread(telling, "lsm-failed");
+      Thread thread = new Thread(callback, "lsm-failed");
       thread.setDaemon(true);
       thread.start();
     } catch (OutOfMemoryError e) { // cannot create a thread, which may be why the store failed
-      telling.run();
+      callback.run();
     }
   }
 
@@ -398,7 +404,7 @@ public final class Store implements Reader, AutoCloseable {
    * Wakes the workers. Each worker checks for work when it starts, so no signal is lost while the
    * engine opens.
    */
-  private final class Signals implements Background {
+  private final class WorkerScheduler implements BackgroundWorkScheduler {
     @Override
     public void flush() {
       flusher.signal();
@@ -406,7 +412,7 @@ public final class Store implements Reader, AutoCloseable {
 
     @Override
     public void compact() {
-      compactors.forEach(Worker::signal);
+      compactors.forEach(StoreBackgroundWorker::signal);
     }
 
     @Override
@@ -415,7 +421,7 @@ public final class Store implements Reader, AutoCloseable {
     }
 
     @Override
-    public SecondThread secondThread() {
+    public MemtableInsertHelper secondThread() {
       return inserter;
     }
   }

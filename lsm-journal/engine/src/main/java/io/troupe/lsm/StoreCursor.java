@@ -21,22 +21,22 @@ final class StoreCursor implements Cursor {
   /** Number of range-deleted keys to skip individually before seeking past the rest. */
   private static final int SKIPS_BEFORE_SEEK = 16;
 
-  private final Views views;
-  private final View view;
+  private final ReadViewRegistry readViewRegistry;
+  private final StoreReadView view;
   private final long sequence;
   private final KeyRange range;
   private final byte @Nullable [] to;
   private final long toPrefix;
   private final long toSecond;
   private final boolean descending;
-  private final CursorSources sources;
+  private final MergeCursorFactory sources;
   private final RangeTombstones ranges;
   private EntryCursor entries;
-  private boolean behind; // whether entries has advanced past the current key
+  private boolean pastKey; // whether entries has advanced past the current key
   private int fragment = -1; // range tombstone fragment containing the key
-  private int sought = -1; // last fragment in which keys were skipped
+  private int skippedFragment = -1; // last fragment in which keys were skipped
   private int skipped; // keys skipped in that fragment
-  private boolean ahead; // whether entries is on an unprocessed entry
+  private boolean hasPendingEntry; // whether entries is on an unprocessed entry
   private boolean closed;
   private boolean onEntry;
   private @Nullable StoreException failure; // sticky: the sources' positions are undefined after it
@@ -45,20 +45,20 @@ final class StoreCursor implements Cursor {
   private MemorySegment memory = MemorySegment.NULL;
   private long valueOffset;
   private int valueLength;
-  private byte[] kept = new byte[0]; // copy of the value if entries must advance past it
+  private byte[] valueBuffer = new byte[0]; // copy of the value if entries must advance past it
   private long entrySequence;
 
   /** Takes ownership of an acquired view. */
   StoreCursor(
-      Views views,
-      View view,
+      ReadViewRegistry readViewRegistry,
+      StoreReadView view,
       TableCache tables,
       long sequence,
       Index index,
       KeyRange range,
       boolean descending)
       throws IOException {
-    this.views = views;
+    this.readViewRegistry = readViewRegistry;
     this.view = view;
     this.sequence = sequence;
     this.range = range;
@@ -67,12 +67,12 @@ final class StoreCursor implements Cursor {
     this.toPrefix = end == null ? 0 : Keys.prefix(end);
     this.toSecond = end == null ? 0 : Keys.second(end, end.length);
     this.descending = descending;
-    this.sources = new CursorSources(tables, view, index.id(), range);
+    this.sources = new MergeCursorFactory(tables, view, index.id(), range);
     this.ranges = sources.ranges();
     this.entries = descending ? sources.descending() : sources.ascending();
     boolean done = false;
     try {
-      this.ahead = entries.next();
+      this.hasPendingEntry = entries.next();
       done = true;
     } finally {
       if (!done) {
@@ -94,11 +94,11 @@ final class StoreCursor implements Cursor {
       onEntry = descending ? previousKey() : nextKey();
       return onEntry;
     } catch (IOException e) {
-      throw broken(Readers.readFailure(e));
+      throw recordFailure(StoreReadPath.readFailure(e));
     } catch (StoreException e) {
-      throw broken(e);
+      throw recordFailure(e);
     } catch (RuntimeException | Error e) {
-      broken(new StoreException(StoreException.Kind.FAILED, "the cursor failed: " + e, e));
+      recordFailure(new StoreException(StoreException.Kind.FAILED, "the cursor failed: " + e, e));
       throw e;
     }
   }
@@ -141,11 +141,11 @@ final class StoreCursor implements Cursor {
       closed = true;
       onEntry = false;
       entries.close();
-      views.release(view);
+      readViewRegistry.release(view);
     }
   }
 
-  private StoreException broken(StoreException why) {
+  private StoreException recordFailure(StoreException why) {
     onEntry = false;
     failure = why;
     return why;
@@ -162,30 +162,30 @@ final class StoreCursor implements Cursor {
    * are skipped by the next call, which lets the value be read in place.
    */
   private boolean nextKey() throws IOException {
-    if (onEntry && !behind) {
+    if (onEntry && !pastKey) {
       skipKey();
     }
-    while (ahead) {
+    while (hasPendingEntry) {
       EntryCursor entry = entries.current();
       long version = entry.sequence();
       if (version > sequence) {
-        ahead = entries.next();
+        hasPendingEntry = entries.next();
         continue;
       }
-      keepKey(entry);
-      behind = false;
-      if (isBehind()) {
-        ahead = false;
+      saveKey(entry);
+      pastKey = false;
+      if (isPastEnd()) {
+        hasPendingEntry = false;
         return false;
       }
-      long deleted = deleted();
+      long deleted = coveringTombstoneSequence();
       if (version < deleted) {
         skipDeleted(deleted);
         continue;
       }
       byte kind = entry.kind();
       if (kind == Kind.MERGE) {
-        addUp(deleted);
+        sumDeltas(deleted);
         return true;
       }
       if (kind != Kind.DELETE) {
@@ -203,13 +203,13 @@ final class StoreCursor implements Cursor {
   /** Moves to the previous key. Versions arrive oldest first, so the last visible one wins. */
   private boolean previousKey() throws IOException {
     byte[] from = range.from();
-    while (ahead) {
-      keepKey(entries.current());
+    while (hasPendingEntry) {
+      saveKey(entries.current());
       if (Arrays.compareUnsigned(key, 0, keyLength, from, 0, from.length) < 0) {
-        ahead = false;
+        hasPendingEntry = false;
         return false;
       }
-      long deleted = deleted();
+      long deleted = coveringTombstoneSequence();
       boolean present = false;
       do {
         if (entries.sequence() > sequence || entries.sequence() < deleted) {
@@ -217,9 +217,9 @@ final class StoreCursor implements Cursor {
         }
         if (entries.kind() == Kind.MERGE) {
           if (!present) {
-            keepNumber(Delta.at(entries.valueMemory(), entries.valueOffset()));
+            saveCounter(Delta.at(entries.valueMemory(), entries.valueOffset()));
           } else if (valueLength == Delta.BYTES) { // a non-counter value stays unchanged
-            keepNumber(
+            saveCounter(
                 Delta.at(memory, valueOffset)
                     + Delta.at(entries.valueMemory(), entries.valueOffset()));
           }
@@ -227,7 +227,7 @@ final class StoreCursor implements Cursor {
         } else {
           present = entries.kind() != Kind.DELETE;
           if (present) {
-            keepValue();
+            saveValue();
           }
         }
         entrySequence = entries.sequence();
@@ -244,11 +244,11 @@ final class StoreCursor implements Cursor {
 
   private void skipKey() throws IOException {
     do {
-      ahead = entries.next();
-    } while (ahead && isKey(entries.current()));
+      hasPendingEntry = entries.next();
+    } while (hasPendingEntry && hasCurrentKey(entries.current()));
   }
 
-  private boolean isBehind() {
+  private boolean isPastEnd() {
     byte[] end = to;
     if (end == null) {
       return false;
@@ -263,11 +263,11 @@ final class StoreCursor implements Cursor {
         : Arrays.compareUnsigned(key, 0, keyLength, end, 0, end.length) >= 0;
   }
 
-  private boolean isKey(EntryCursor entry) {
+  private boolean hasCurrentKey(EntryCursor entry) {
     return Keys.same(entry.keyBuffer(), entry.keyLength(), key, keyLength);
   }
 
-  private void keepKey(EntryCursor entry) {
+  private void saveKey(EntryCursor entry) {
     keyLength = entry.keyLength();
     if (key.length < keyLength) {
       key = new byte[2 * keyLength];
@@ -275,14 +275,19 @@ final class StoreCursor implements Cursor {
     System.arraycopy(entry.keyBuffer(), 0, key, 0, keyLength);
   }
 
-  private void keepValue() {
+  private void saveValue() {
     valueLength = entries.valueLength();
-    if (kept.length < valueLength) {
-      kept = new byte[Math.max(256, 2 * valueLength)];
+    if (valueBuffer.length < valueLength) {
+      valueBuffer = new byte[Math.max(256, 2 * valueLength)];
     }
     MemorySegment.copy(
-        entries.valueMemory(), ValueLayout.JAVA_BYTE, entries.valueOffset(), kept, 0, valueLength);
-    memory = MemorySegment.ofArray(kept);
+        entries.valueMemory(),
+        ValueLayout.JAVA_BYTE,
+        entries.valueOffset(),
+        valueBuffer,
+        0,
+        valueLength);
+    memory = MemorySegment.ofArray(valueBuffer);
     valueOffset = 0;
   }
 
@@ -292,7 +297,7 @@ final class StoreCursor implements Cursor {
    * Sums a counter's deltas and base value, and advances past the key. A non-counter value is
    * returned unchanged, so that one invalid increment does not fail every scan.
    */
-  private void addUp(long deleted) throws IOException {
+  private void sumDeltas(long deleted) throws IOException {
     entrySequence = entries.sequence();
     long sum = Delta.at(entries.valueMemory(), entries.valueOffset());
     boolean complete = false;
@@ -307,26 +312,26 @@ final class StoreCursor implements Cursor {
       if (counter) {
         sum += Delta.at(entries.valueMemory(), entries.valueOffset());
       } else {
-        keepValue();
+        saveValue();
       }
     }
     if (counter) {
-      keepNumber(sum);
+      saveCounter(sum);
     }
   }
 
   /** Advances one entry. Returns false at another key or at the end. */
   private boolean nextVersion() throws IOException {
-    ahead = entries.next();
-    behind = ahead && !isKey(entries.current());
-    return ahead && !behind;
+    hasPendingEntry = entries.next();
+    pastKey = hasPendingEntry && !hasCurrentKey(entries.current());
+    return hasPendingEntry && !pastKey;
   }
 
-  private void keepNumber(long number) {
-    if (kept.length < Delta.BYTES) {
-      kept = new byte[256];
+  private void saveCounter(long number) {
+    if (valueBuffer.length < Delta.BYTES) {
+      valueBuffer = new byte[256];
     }
-    memory = MemorySegment.ofArray(kept);
+    memory = MemorySegment.ofArray(valueBuffer);
     Delta.put(memory, 0, number);
     valueOffset = 0;
     valueLength = Delta.BYTES;
@@ -335,7 +340,7 @@ final class StoreCursor implements Cursor {
   // ---- range tombstones
 
   /** Returns the sequence number of the newest range tombstone that covers the key, or 0. */
-  private long deleted() {
+  private long coveringTombstoneSequence() {
     if (ranges.isEmpty()) {
       return 0;
     }
@@ -348,12 +353,12 @@ final class StoreCursor implements Cursor {
    * tombstone past it, once per fragment. Newer sources must still be scanned.
    */
   private void skipDeleted(long deleted) throws IOException {
-    if (sought != fragment) {
-      sought = fragment;
+    if (skippedFragment != fragment) {
+      skippedFragment = fragment;
       skipped = 0;
     }
     if (++skipped != SKIPS_BEFORE_SEEK) {
-      if (!behind) {
+      if (!pastKey) {
         skipKey();
       }
       return;
@@ -366,7 +371,7 @@ final class StoreCursor implements Cursor {
       byte[] next = Keys.successor(key, keyLength);
       entries = sources.ascending(next, ranges.to(fragment), deleted);
     }
-    behind = true;
-    ahead = entries.next();
+    pastKey = true;
+    hasPendingEntry = entries.next();
   }
 }

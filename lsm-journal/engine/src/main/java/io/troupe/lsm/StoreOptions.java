@@ -60,7 +60,7 @@ public record StoreOptions(
    * Memtable-sized shares of the budget: the frozen memtables, the active one, a spare, and one for
    * cursors.
    */
-  private static final int MEMTABLES = CommitPath.MAX_FROZEN + 3;
+  private static final int MEMTABLES = CommitPipeline.MAX_FROZEN + 3;
 
   private static final int MIN_SEGMENT_BYTES =
       64 << 10; // below it most of the log would be segment headers
@@ -190,72 +190,72 @@ public record StoreOptions(
 
   /** Returns a copy with the given log segment size. */
   public StoreOptions withWalSegmentBytes(int bytes) {
-    return edited(edit -> edit.walSegmentBytes = bytes);
+    return edited(builder -> builder.walSegmentBytes = bytes);
   }
 
   /** Returns a copy with the given memtable size. */
   public StoreOptions withMemtableBytes(long bytes) {
-    return edited(edit -> edit.memtableBytes = bytes);
+    return edited(builder -> builder.memtableBytes = bytes);
   }
 
   /** Returns a copy with the given commit queue capacity. */
   public StoreOptions withCommitQueueBytes(long bytes) {
-    return edited(edit -> edit.commitQueueBytes = bytes);
+    return edited(builder -> builder.commitQueueBytes = bytes);
   }
 
   /** Returns a copy with the given block cache capacity. */
   public StoreOptions withBlockCacheBytes(long bytes) {
-    return edited(edit -> edit.blockCacheBytes = bytes);
+    return edited(builder -> builder.blockCacheBytes = bytes);
   }
 
   /** Returns a copy with the given limit on open table files. */
   public StoreOptions withMaxOpenTables(int count) {
-    return edited(edit -> edit.maxOpenTables = count);
+    return edited(builder -> builder.maxOpenTables = count);
   }
 
   /** Returns a copy with the given target table size. */
   public StoreOptions withTableBytes(long bytes) {
-    return edited(edit -> edit.tableBytes = bytes);
+    return edited(builder -> builder.tableBytes = bytes);
   }
 
   /** Returns a copy with the given low-water mark for free disk space. */
   public StoreOptions withReserveBytes(long bytes) {
-    return edited(edit -> edit.reserveBytes = bytes);
+    return edited(builder -> builder.reserveBytes = bytes);
   }
 
   /** Returns a copy with the given epoch. */
   public StoreOptions withEpoch(int number) {
-    return edited(edit -> edit.epoch = number);
+    return edited(builder -> builder.epoch = number);
   }
 
   /** Returns a copy with the given number of compaction threads. */
   public StoreOptions withCompactionThreads(int count) {
-    return edited(edit -> edit.compactionThreads = count);
+    return edited(builder -> builder.compactionThreads = count);
   }
 
   /** Returns a copy with the given block size. */
   public StoreOptions withBlockBytes(int bytes) {
-    return edited(edit -> edit.blockBytes = bytes);
+    return edited(builder -> builder.blockBytes = bytes);
   }
 
   /** Returns a copy with the given compression per level, level 0 first. */
   public StoreOptions withCompression(Compression... levels) {
-    return edited(edit -> edit.compression = List.of(levels));
+    return edited(builder -> builder.compression = List.of(levels));
   }
 
   /** Returns a copy with the given sync interval. */
   public StoreOptions withSyncIntervalNanos(long nanos) {
-    return edited(edit -> edit.syncIntervalNanos = nanos);
+    return edited(builder -> builder.syncIntervalNanos = nanos);
   }
 
   /** Returns a copy with the given log retention. */
   public StoreOptions withWalRetainBytes(long bytes) {
-    return edited(edit -> edit.walRetainBytes = bytes);
+    return edited(builder -> builder.walRetainBytes = bytes);
   }
 
   /** Returns a copy with the given native memory budget. */
   public StoreOptions withMemoryBytes(long bytes) {
-    return edited(edit -> edit.memoryBytes = bytes);
+    return edited(builder -> builder.memoryBytes = bytes);
   }
 
   /** Returns options for disks of several GiB or more. */
@@ -277,13 +277,13 @@ public record StoreOptions(
    * Reduces the memtable size, if necessary, so that the maximum number of memtables fits the
    * budget.
    */
-  StoreOptions fitting(long memory) {
+  StoreOptions fittedTo(long memory) {
     long largest = Math.max(1, memory / MEMTABLES);
     return memtableBytes <= largest ? this : withMemtableBytes(largest);
   }
 
   /** A mutable copy for the {@code with} methods. */
-  private static final class Edit {
+  private static final class Builder {
     int walSegmentBytes;
     long memtableBytes;
     long commitQueueBytes;
@@ -299,7 +299,7 @@ public record StoreOptions(
     long walRetainBytes;
     long memoryBytes;
 
-    Edit(StoreOptions from) {
+    Builder(StoreOptions from) {
       this.walSegmentBytes = from.walSegmentBytes;
       this.memtableBytes = from.memtableBytes;
       this.commitQueueBytes = from.commitQueueBytes;
@@ -317,23 +317,23 @@ public record StoreOptions(
     }
   }
 
-  private StoreOptions edited(Consumer<Edit> change) {
-    var edit = new Edit(this);
-    change.accept(edit);
+  private StoreOptions edited(Consumer<Builder> change) {
+    var builder = new Builder(this);
+    change.accept(builder);
     return new StoreOptions(
-        edit.walSegmentBytes,
-        edit.memtableBytes,
-        edit.commitQueueBytes,
-        edit.blockCacheBytes,
-        edit.maxOpenTables,
-        edit.tableBytes,
-        edit.reserveBytes,
-        edit.epoch,
-        edit.compactionThreads,
-        edit.blockBytes,
-        edit.compression,
-        edit.syncIntervalNanos,
-        edit.walRetainBytes,
-        edit.memoryBytes);
+        builder.walSegmentBytes,
+        builder.memtableBytes,
+        builder.commitQueueBytes,
+        builder.blockCacheBytes,
+        builder.maxOpenTables,
+        builder.tableBytes,
+        builder.reserveBytes,
+        builder.epoch,
+        builder.compactionThreads,
+        builder.blockBytes,
+        builder.compression,
+        builder.syncIntervalNanos,
+        builder.walRetainBytes,
+        builder.memoryBytes);
   }
 }

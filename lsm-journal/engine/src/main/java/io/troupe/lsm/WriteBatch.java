@@ -27,11 +27,11 @@ public final class WriteBatch {
   /** Maximum encoded size of a batch's operations. */
   public static final int MAX_BYTES = 512 << 20;
 
-  private static final int FIRST_BYTES = 512;
-  private static final int FAST_BYTES = 32 << 10; // smaller buffers grow fourfold
+  private static final int INITIAL_BYTES = 512;
+  private static final int FAST_GROWTH_BYTES = 32 << 10; // smaller buffers grow fourfold
   private static final byte[] NO_VALUE = new byte[0];
   private static final byte[] FIRST_KEY = {0};
-  private static final byte[] BEHIND_ALL = behindAll();
+  private static final byte[] AFTER_ALL_KEYS = afterAllKeys();
 
   /** Receives the operations of a batch from {@link #visit}. */
   public interface Visitor {
@@ -49,14 +49,14 @@ public final class WriteBatch {
 
   private final List<Expectation> expectations = new ArrayList<>();
   private final List<Index> indices = new ArrayList<>(2);
-  private byte[] encoded = new byte[FIRST_BYTES];
+  private byte[] encoded = new byte[INITIAL_BYTES];
   private int encodedBytes;
   private int expectedBytes;
   private int size;
   private boolean grows;
   private boolean reclaims;
   private boolean hasKeys; // false if there are only range deletes
-  private @Nullable BatchKeys keys; // built on the first counter increment
+  private @Nullable BatchKeyIndex keys; // built on the first counter increment
 
   /** Sets the value of a key. */
   public WriteBatch put(Index index, byte[] key, byte[] value) {
@@ -86,7 +86,7 @@ public final class WriteBatch {
     if (Arrays.compareUnsigned(checked(fromInclusive), checked(toExclusive)) >= 0) {
       throw new IllegalArgumentException("the range ends before it starts");
     }
-    deleteAdded(index, fromInclusive, toExclusive);
+    convertEarlierWritesToDeletes(index, fromInclusive, toExclusive);
     add(index, Operations.DELETE_RANGE, fromInclusive, toExclusive);
     return this;
   }
@@ -97,7 +97,7 @@ public final class WriteBatch {
    */
   public WriteBatch deleteRange(Index index, KeyRange range) {
     byte[] from = range.from().length == 0 ? FIRST_KEY : range.from();
-    byte[] to = range.to().orElse(BEHIND_ALL);
+    byte[] to = range.to().orElse(AFTER_ALL_KEYS);
     if (from.length > MAX_KEY_BYTES) {
       // such as a maximum-length key's successor: start at the next valid key
       Optional<byte[]> next = KeyRange.prefix(Arrays.copyOf(from, MAX_KEY_BYTES)).to();
@@ -126,11 +126,11 @@ public final class WriteBatch {
    * @throws IllegalArgumentException if this batch puts a non-counter value under the key
    */
   public WriteBatch add(Index index, byte[] key, long delta) {
-    BatchKeys known = keys == null ? new BatchKeys(operations()) : keys;
+    BatchKeyIndex known = keys == null ? new BatchKeyIndex(operations()) : keys;
     keys = known;
     int earlier = known.find(index, checked(key));
     byte kind = Kind.MERGE;
-    if (earlier != BatchKeys.NONE) {
+    if (earlier != BatchKeyIndex.NONE) {
       Operations operation = new Operations().over(encoded, earlier, 1);
       operation.next();
       if (operation.kind() == Kind.DELETE) {
@@ -280,7 +280,9 @@ public final class WriteBatch {
       encoded =
           Arrays.copyOf(
               encoded,
-              (int) Math.max(needed, (encoded.length < FAST_BYTES ? 4L : 2L) * encoded.length));
+              (int)
+                  Math.max(
+                      needed, (encoded.length < FAST_GROWTH_BYTES ? 4L : 2L) * encoded.length));
     }
     if (!indices.contains(index)) {
       indices.add(index);
@@ -297,7 +299,7 @@ public final class WriteBatch {
    * Converts this batch's earlier writes in a range to deletes. The range tombstone would not hide
    * them, because it has the same sequence number.
    */
-  private void deleteAdded(Index index, byte[] from, byte[] to) {
+  private void convertEarlierWritesToDeletes(Index index, byte[] from, byte[] to) {
     if (!hasKeys) {
       return;
     }
@@ -326,7 +328,7 @@ public final class WriteBatch {
   }
 
   /** Returns an overlong key that sorts after every valid key. */
-  private static byte[] behindAll() {
+  private static byte[] afterAllKeys() {
     byte[] behind = new byte[MAX_KEY_BYTES + 1];
     Arrays.fill(behind, (byte) 0xff);
     return behind;

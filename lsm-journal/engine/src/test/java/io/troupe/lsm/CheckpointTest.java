@@ -4,7 +4,7 @@ import static io.troupe.lsm.StoreTest.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ class CheckpointTest {
   @TempDir Path directory;
 
   @Test
-  void isOneMomentWhileWritesGoOn() throws Exception {
+  void isConsistentUnderConcurrentWrites() throws Exception {
     var stop = new AtomicBoolean();
     Path source = directory.resolve("store");
     List<Long> copies = new ArrayList<>();
@@ -98,15 +98,16 @@ class CheckpointTest {
   }
 
   @Test
-  void anEarlierCheckpointElsewhereLendsItsTables() throws IOException {
-    var here = new SimDisk(1, 1L << 30);
-    var elsewhere = new SimDisk(2, 1L << 30); // no links between the two
-    try (Engine engine = EngineRun.open(here, EngineRun.TINY)) {
+  void incrementalCheckpointLinksEarlierTables() throws IOException {
+    var here = new SimLsmDisk(1, 1L << 30);
+    var elsewhere = new SimLsmDisk(2, 1L << 30); // no links between the two
+    try (LsmEngine engine =
+        SingleThreadedEngineDriver.open(here, SingleThreadedEngineDriver.TINY)) {
       write(engine, 30);
       engine.rotate();
-      EngineRun.settle(engine);
+      SingleThreadedEngineDriver.runBackgroundWork(engine);
       engine.checkpoint(elsewhere, Optional.empty());
-      SimDisk second = elsewhere.directory();
+      SimLsmDisk second = elsewhere.directory();
       long start = elsewhere.operations();
       engine.checkpoint(second, Optional.of(elsewhere));
       long linked = elsewhere.operations() - start;
@@ -121,25 +122,27 @@ class CheckpointTest {
   }
 
   @Test
-  void anUnfinishedCopyIsNeverOpenedAndIsBegunAnew() throws IOException {
+  void incompleteCopyIsRejectedAndCanBeRetried() throws IOException {
     for (long at = 0; at < 200; at++) {
-      SimDisk disk = new SimDisk(at, 1L << 30);
-      SimDisk target = disk.directory();
+      SimLsmDisk disk = new SimLsmDisk(at, 1L << 30);
+      SimLsmDisk target = disk.directory();
       boolean done = false;
-      try (Engine engine = EngineRun.open(disk, EngineRun.TINY)) {
+      try (LsmEngine engine =
+          SingleThreadedEngineDriver.open(disk, SingleThreadedEngineDriver.TINY)) {
         write(engine, 10);
         engine.rotate();
-        EngineRun.settle(engine);
+        SingleThreadedEngineDriver.runBackgroundWork(engine);
         disk.losePowerAt(disk.operations() + at);
         engine.checkpoint(target, Optional.empty());
         done = true;
-      } catch (SimDisk.PowerLoss e) {
+      } catch (SimLsmDisk.PowerLoss e) {
         assertThat(disk.isDead()).isTrue();
       }
       boolean alive = !disk.isDead();
-      SimDisk found = target.afterPowerLoss();
+      SimLsmDisk found = target.afterPowerLoss();
       if (done) {
-        try (Engine copy = EngineRun.open(found, EngineRun.TINY)) {
+        try (LsmEngine copy =
+            SingleThreadedEngineDriver.open(found, SingleThreadedEngineDriver.TINY)) {
           assertThat(copy.lastSequence()).isEqualTo(10);
           assertThat(copy.get(copy.index("a"), new byte[] {1, 9}, -1)).isPresent();
         }
@@ -151,16 +154,20 @@ class CheckpointTest {
       if (found.list().isEmpty()) {
         continue; // not begun
       }
-      try (ReadOnlyStore copy = ReadOnlyStore.open(found, EngineRun.TINY)) {
+      try (ReadOnlyStore copy = ReadOnlyStore.open(found, SingleThreadedEngineDriver.TINY)) {
         assertThat(copy.lastSequence()).as("whole, though nobody was told").isEqualTo(10);
       } catch (IOException e) {
         assertThat(e).hasMessageContaining("not finished");
-        assertThatThrownBy(() -> EngineRun.open(found, EngineRun.TINY))
+        assertThatThrownBy(
+                () -> SingleThreadedEngineDriver.open(found, SingleThreadedEngineDriver.TINY))
             .hasMessageContaining("not finished");
-        try (Engine engine = EngineRun.open(disk.afterPowerLoss(), EngineRun.TINY)) {
+        try (LsmEngine engine =
+            SingleThreadedEngineDriver.open(
+                disk.afterPowerLoss(), SingleThreadedEngineDriver.TINY)) {
           engine.checkpoint(found, Optional.empty());
         }
-        try (Engine copy = EngineRun.open(found, EngineRun.TINY)) {
+        try (LsmEngine copy =
+            SingleThreadedEngineDriver.open(found, SingleThreadedEngineDriver.TINY)) {
           assertThat(copy.lastSequence()).isEqualTo(10);
         }
       }
@@ -169,7 +176,7 @@ class CheckpointTest {
   }
 
   @Test
-  void restoresOnlyWhatVerifies() throws Exception {
+  void restoreRejectsCorruptCheckpoint() throws Exception {
     Path copy = directory.resolve("copy");
     byte[] value = new byte[20_000]; // incompressible
     new Random(1).nextBytes(value);
@@ -194,7 +201,7 @@ class CheckpointTest {
   }
 
   @Test
-  void noByteOfATableMayBeAnother() throws Exception {
+  void restoreDetectsCorruptionOfAnyByte() throws Exception {
     Path copy = directory.resolve("copy");
     try (Store store = Store.open(directory.resolve("store"), BUSY)) {
       var batch = new WriteBatch();
@@ -220,7 +227,7 @@ class CheckpointTest {
   }
 
   @Test
-  void materialisesASnapshotAndOnlyWhatWasChosen() throws Exception {
+  void exportsSelectedRangesOfSnapshot() throws Exception {
     Path whole = directory.resolve("whole");
     Path part = directory.resolve("part");
     try (Store store = Store.open(directory.resolve("store"), BUSY)) {
@@ -256,29 +263,31 @@ class CheckpointTest {
   }
 
   @Test
-  void aCancelledMaterialisationLeavesNothingThatOpens() throws IOException {
-    var disk = new SimDisk(1, 1L << 30);
-    SimDisk target = disk.directory();
-    try (Engine engine = EngineRun.open(disk, EngineRun.TINY)) {
+  void cancelledExportCannotBeOpened() throws IOException {
+    var disk = new SimLsmDisk(1, 1L << 30);
+    SimLsmDisk target = disk.directory();
+    try (LsmEngine engine =
+        SingleThreadedEngineDriver.open(disk, SingleThreadedEngineDriver.TINY)) {
       write(engine, 10);
       try (Snapshot snapshot = engine.snapshot()) {
-        Materialiser copy = ((PinnedSnapshot) snapshot).materialiser(target, Selection.all());
+        SnapshotExporter copy = ((PinnedSnapshot) snapshot).exporter(target, Selection.all());
         copy.cancel();
         copy.run();
         assertThat(copy.done().toCompletableFuture()).isCompletedExceptionally();
-        assertThatThrownBy(() -> EngineRun.open(target, EngineRun.TINY))
+        assertThatThrownBy(
+                () -> SingleThreadedEngineDriver.open(target, SingleThreadedEngineDriver.TINY))
             .hasMessageContaining("not finished");
 
-        Materialiser again = ((PinnedSnapshot) snapshot).materialiser(target, Selection.all());
+        SnapshotExporter again = ((PinnedSnapshot) snapshot).exporter(target, Selection.all());
         again.run();
         assertThat(again.done().toCompletableFuture()).isCompletedWithValue(10L);
       }
-      EngineRun.open(target, EngineRun.TINY).close();
+      SingleThreadedEngineDriver.open(target, SingleThreadedEngineDriver.TINY).close();
     }
   }
 
   @Test
-  void readingOnlyNeverWrites() throws Exception {
+  void readOnlyStoreNeverWrites() throws Exception {
     Path source = directory.resolve("store");
     try (Store store = Store.open(source, StoreOptions.small())) {
       StoreTest.commit(store, new WriteBatch().put(store.index("a"), bytes("k"), bytes("v")));
@@ -316,12 +325,12 @@ class CheckpointTest {
     }
   }
 
-  private static void write(Engine engine, int batches) throws IOException {
+  private static void write(LsmEngine engine, int batches) throws IOException {
     var random = new Random(1);
     for (int i = 0; i < batches; i++) {
       byte[] value = new byte[300];
       random.nextBytes(value);
-      EngineRun.write(
+      SingleThreadedEngineDriver.write(
           engine,
           List.of(new WriteBatch().put(engine.index("a"), new byte[] {1, (byte) i}, value)),
           Durability.SYNC);

@@ -3,7 +3,7 @@ package io.troupe.lsm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.testkit.Eventually;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class CommitQueueTest {
   @TempDir Path directory;
 
   @Test
-  void writersThatWaitAndWritersThatDoNotAreNumberedInOneOrder() throws Exception {
+  void blockingAndAsyncCommitsShareOneSequence() throws Exception {
     var options = new StoreOptions(64 << 10, 64 << 10, 4 << 20, 64 << 10, 4, 64 << 10, 1 << 20);
     int perThread = 1_500;
     List<Future<Void>> running = new ArrayList<>();
@@ -83,29 +83,29 @@ class CommitQueueTest {
   }
 
   @Test
-  void whatNeedsNoSyncIsWrittenByTheCallerWhereNobodyElseWrites() throws Exception {
-    var disk = new SimDisk(1, 64 << 20);
+  void unsyncedCommitRunsInlineWhenLogIsIdle() throws Exception {
+    var disk = new SimLsmDisk(1, 64 << 20);
     try (Store store = Store.open(disk, StoreOptions.small())) {
       Index index = store.index("a");
-      int atOnce = 0;
+      int inline = 0;
       for (int i = 0; i < 200; i++) {
         CompletableFuture<Long> done =
             store
                 .commitHere(new WriteBatch().put(index, key(i), new byte[9]))
                 .toCompletableFuture();
-        atOnce += done.isDone() ? 1 : 0;
+        inline += done.isDone() ? 1 : 0;
         assertThat(done.get(10, TimeUnit.SECONDS)).isEqualTo(i + 1);
         assertThat(store.get(index, key(i))).isPresent();
       }
 
-      assertThat(atOnce).isGreaterThan(100); // not while the log thread is awake
+      assertThat(inline).isGreaterThan(100); // not while the log thread is awake
       assertThat(disk.hasUnsynced("wal-")).isTrue();
     }
   }
 
   @Test
-  void aBatchIsTakenHoweverLargeWhereNothingElseWaits() throws Exception {
-    try (Store store = Store.open(new SimDisk(1, 256 << 20), StoreOptions.small())) {
+  void emptyQueueAcceptsOversizedBatch() throws Exception {
+    try (Store store = Store.open(new SimLsmDisk(1, 256 << 20), StoreOptions.small())) {
       Index index = store.index("a");
       byte[] largest = new byte[16 << 20]; // the value alone fills the queue
       store.commitAndWait(new WriteBatch().put(index, key(1), largest), Durability.SYNC);
@@ -133,20 +133,20 @@ class CommitQueueTest {
 
   /** Inline commits leave the log thread asleep, so they must wake it to reclaim space. */
   @Test
-  void deletesMakeRoomThoughTheirCallersWriteTheLog() throws Exception {
-    makeRoom(Durability.OS);
+  void inlineDeletesReclaimSpace() throws Exception {
+    assertDeletesReclaimSpace(Durability.OS);
   }
 
   @Test
-  void deletesMakeRoomThoughTheLogThreadSleepsUntilASyncIsDue() throws Exception {
-    makeRoom(Durability.INTERVAL);
+  void deletesReclaimSpaceDuringSyncInterval() throws Exception {
+    assertDeletesReclaimSpace(Durability.INTERVAL);
   }
 
-  private static void makeRoom(Durability deletes) throws Exception {
+  private static void assertDeletesReclaimSpace(Durability deletes) throws Exception {
     var options =
         new StoreOptions(512 << 10, 256 << 10, 1 << 20, 64 << 10, 8, 64 << 10, 1 << 20)
             .withSyncIntervalNanos(TimeUnit.HOURS.toNanos(1));
-    try (Store store = Store.open(new SimDisk(1, 8 << 20), options)) {
+    try (Store store = Store.open(new SimLsmDisk(1, 8 << 20), options)) {
       Index index = store.index("a");
       var stored = new AtomicInteger();
       fillUp(store, index, stored);
@@ -157,7 +157,7 @@ class CommitQueueTest {
         store.commitAndWait(new WriteBatch().delete(index, key(i)), deletes);
       }
 
-      Eventually.holds("room for a value", Duration.ofSeconds(30), () -> isTaken(store, index));
+      Eventually.holds("room for a value", Duration.ofSeconds(30), () -> acceptsPut(store, index));
     }
   }
 
@@ -173,7 +173,7 @@ class CommitQueueTest {
         });
   }
 
-  private static boolean isTaken(Store store, Index index) {
+  private static boolean acceptsPut(Store store, Index index) {
     try {
       store.commitAndWait(new WriteBatch().put(index, key(0), new byte[10]), Durability.OS);
       return true;
@@ -201,9 +201,9 @@ class CommitQueueTest {
   }
 
   @Test
-  void whatIsSyncedAtAnIntervalIsSyncedWithoutFurtherCommits() throws Exception {
+  void intervalSyncNeedsNoFurtherCommits() throws Exception {
     var options = StoreOptions.small().withSyncIntervalNanos(TimeUnit.MILLISECONDS.toNanos(2));
-    var disk = new SimDisk(1, 64 << 20);
+    var disk = new SimLsmDisk(1, 64 << 20);
     try (Store store = Store.open(disk, options)) {
       Index index = store.index("a");
       store.commitAndWait(new WriteBatch().put(index, key(1), new byte[9]), Durability.INTERVAL);
@@ -214,7 +214,7 @@ class CommitQueueTest {
           .get(10, TimeUnit.SECONDS);
       awaitForce(disk);
 
-      try (Engine after = EngineRun.open(disk.afterPowerLoss(), options)) {
+      try (LsmEngine after = SingleThreadedEngineDriver.open(disk.afterPowerLoss(), options)) {
         assertThat(after.get(after.index("a"), key(1), -1)).isPresent();
         assertThat(after.get(after.index("a"), key(2), -1)).isPresent();
       }
@@ -224,9 +224,9 @@ class CommitQueueTest {
   }
 
   @Test
-  void oneSyncMakesAllThatWasAcknowledgedBeforeItSurviveALossOfPower() throws Exception {
+  void syncMakesEarlierCommitsDurable() throws Exception {
     var options = StoreOptions.small().withSyncIntervalNanos(TimeUnit.HOURS.toNanos(1));
-    var disk = new SimDisk(1, 64 << 20);
+    var disk = new SimLsmDisk(1, 64 << 20);
     int records = 500;
     try (Store store = Store.open(disk, options)) {
       Index index = store.index("a");
@@ -246,7 +246,7 @@ class CommitQueueTest {
       store.commitAndWait(
           new WriteBatch().put(index, key(records + 1), new byte[9]), Durability.INTERVAL);
 
-      try (Engine after = EngineRun.open(disk.afterPowerLoss(), options)) {
+      try (LsmEngine after = SingleThreadedEngineDriver.open(disk.afterPowerLoss(), options)) {
         for (int i = 0; i <= records; i++) {
           assertThat(after.get(after.index("a"), key(i), -1)).isPresent();
         }
@@ -257,13 +257,14 @@ class CommitQueueTest {
   }
 
   @Test
-  void aSyncThatFailsAtAnIntervalEndsTheStore() throws Exception {
+  void failedIntervalSyncFailsStore() throws Exception {
     var clock = new AtomicLong();
-    var disk = new SimDisk(1, 64 << 20);
+    var disk = new SimLsmDisk(1, 64 << 20);
     var options = StoreOptions.small().withSyncIntervalNanos(1_000);
-    try (Engine engine = Engine.open(disk, options, EngineRun.NONE, clock::get)) {
+    try (LsmEngine engine =
+        LsmEngine.open(disk, options, SingleThreadedEngineDriver.NONE, clock::get)) {
       Index index = engine.index("a");
-      EngineRun.write(
+      SingleThreadedEngineDriver.write(
           engine, List.of(new WriteBatch().put(index, key(1), key(1))), Durability.INTERVAL);
       assertThat(engine.nanosToSync()).isEqualTo(1_000);
       clock.set(999);
@@ -276,7 +277,7 @@ class CommitQueueTest {
 
       assertThat(engine.failure()).isPresent();
       assertThat(
-              EngineRun.write(
+              SingleThreadedEngineDriver.write(
                       engine, List.of(new WriteBatch().put(index, key(2), key(2))), Durability.OS)
                   .getFirst())
           .isCompletedExceptionally();
@@ -284,9 +285,9 @@ class CommitQueueTest {
   }
 
   @Test
-  void whatWasNotAcknowledgedIsNeitherSeenNorFlushed() throws Exception {
+  void failedCommitIsNeitherVisibleNorFlushed() throws Exception {
     for (int records : new int[] {1, 100}) {
-      var disk = new SimDisk(records, 64 << 20);
+      var disk = new SimLsmDisk(records, 64 << 20);
       try (Store store = Store.open(disk, StoreOptions.small())) {
         Index index = store.index("a");
         store.commitAndWait(new WriteBatch().put(index, key(0), key(7)), Durability.SYNC);
@@ -308,8 +309,8 @@ class CommitQueueTest {
   }
 
   @Test
-  void workBesidesIsDoneOnceWhoeverDoesIt() throws Exception {
-    SecondThread second = SecondThread.thread();
+  void helperTaskRunsExactlyOnce() throws Exception {
+    MemtableInsertHelper second = MemtableInsertHelper.threaded();
     var done = new AtomicLong();
     second.offer(done::incrementAndGet);
     second.finish(); // the helper thread has not started
@@ -333,32 +334,34 @@ class CommitQueueTest {
         });
     assertThat(takenToo.await(10, TimeUnit.SECONDS)).isTrue();
     assertThatThrownBy(second::finish).hasRootCauseMessage("on purpose");
-    second.stop().ifPresent(Worker::join);
+    second.stop().ifPresent(StoreBackgroundWorker::joinUninterruptibly);
   }
 
   @Test
-  void writersAreSlowedDownWithoutSteps() {
-    assertThat(WriteRate.bytesPerSecond(0, 0, 1, 0)).isEqualTo(WriteRate.UNLIMITED);
-    assertThat(WriteRate.bytesPerSecond(7, 0, 0.99, 0)).isEqualTo(WriteRate.UNLIMITED);
+  void throttlingIsContinuous() {
+    assertThat(WriteThrottlePolicy.bytesPerSecond(0, 0, 1, 0))
+        .isEqualTo(WriteThrottlePolicy.UNLIMITED);
+    assertThat(WriteThrottlePolicy.bytesPerSecond(7, 0, 0.99, 0))
+        .isEqualTo(WriteThrottlePolicy.UNLIMITED);
     long last = 512 << 20;
     for (double debt = 8.01; debt < 20; debt += 0.01) {
       int level0 = (int) debt;
-      long rate = WriteRate.bytesPerSecond(level0, 0, debt - level0, 0);
+      long rate = WriteThrottlePolicy.bytesPerSecond(level0, 0, debt - level0, 0);
       assertThat(rate).isLessThanOrEqualTo(last).isGreaterThan((long) (last * 0.9));
       last = rate;
     }
     assertThat(last).isBetween(1L << 20, 2L << 20);
     // Freezing or flushing a memtable does not change the rate.
-    assertThat(WriteRate.bytesPerSecond(9, 0, 1, 0))
-        .isEqualTo(WriteRate.bytesPerSecond(9, 1, 0, 0));
-    assertThat(WriteRate.bytesPerSecond(9, 1, 0, 0))
-        .isEqualTo(WriteRate.bytesPerSecond(10, 0, 0, 0));
-    assertThat(WriteRate.bytesPerSecond(0, 3, 0.5, 0))
-        .isLessThan(WriteRate.bytesPerSecond(0, 2, 0.5, 0));
-    assertThat(WriteRate.bytesPerSecond(0, 0, 0, 1L << 35)).isLessThan(last * 40);
+    assertThat(WriteThrottlePolicy.bytesPerSecond(9, 0, 1, 0))
+        .isEqualTo(WriteThrottlePolicy.bytesPerSecond(9, 1, 0, 0));
+    assertThat(WriteThrottlePolicy.bytesPerSecond(9, 1, 0, 0))
+        .isEqualTo(WriteThrottlePolicy.bytesPerSecond(10, 0, 0, 0));
+    assertThat(WriteThrottlePolicy.bytesPerSecond(0, 3, 0.5, 0))
+        .isLessThan(WriteThrottlePolicy.bytesPerSecond(0, 2, 0.5, 0));
+    assertThat(WriteThrottlePolicy.bytesPerSecond(0, 0, 0, 1L << 35)).isLessThan(last * 40);
   }
 
-  private static void awaitForce(SimDisk disk) {
+  private static void awaitForce(SimLsmDisk disk) {
     Eventually.holds("a force", Duration.ofSeconds(10), () -> !disk.hasUnsynced("wal-"));
   }
 

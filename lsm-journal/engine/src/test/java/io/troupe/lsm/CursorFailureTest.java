@@ -4,7 +4,7 @@ import static io.troupe.lsm.StoreTest.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.version.Manifest;
 import io.troupe.lsm.version.TableMeta;
@@ -18,12 +18,12 @@ class CursorFailureTest {
   private static final int KEYS = 400;
 
   @Test
-  void isToldAgainByEachFurtherMove() throws IOException {
+  void everyLaterMoveRepeatsTheError() throws IOException {
     for (boolean descending : new boolean[] {false, true}) {
-      SimDisk disk = store();
+      SimLsmDisk disk = store();
       TableMeta table = Manifest.load(disk).orElseThrow().all().getFirst();
       disk.corrupt(TableFormat.fileName(table.number()), (int) table.bytes() / 3);
-      try (Engine engine = EngineRun.open(disk, StoreOptions.small());
+      try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, StoreOptions.small());
           Cursor cursor = engine.cursor(engine.index("a"), KeyRange.all(), -1, descending)) {
         int last = descending ? KEYS : -1;
         StoreException first = null;
@@ -46,15 +46,15 @@ class CursorFailureTest {
   }
 
   /** Creates a store with one table of many blocks. */
-  private static SimDisk store() throws IOException {
-    var disk = new SimDisk(1, 1L << 30);
-    try (Engine engine = EngineRun.open(disk, StoreOptions.small())) {
+  private static SimLsmDisk store() throws IOException {
+    var disk = new SimLsmDisk(1, 1L << 30);
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, StoreOptions.small())) {
       for (int i = 0; i < KEYS; i++) {
         var batch = new WriteBatch().put(engine.index("a"), key(i), new byte[500]);
-        EngineRun.write(engine, List.of(batch), Durability.OS);
+        SingleThreadedEngineDriver.write(engine, List.of(batch), Durability.OS);
       }
       engine.rotate();
-      EngineRun.settle(engine);
+      SingleThreadedEngineDriver.runBackgroundWork(engine);
     }
     return disk;
   }

@@ -3,8 +3,8 @@ package io.troupe.lsm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.disk.SimDisk;
-import io.troupe.testkit.Seeds;
+import io.troupe.lsm.disk.SimLsmDisk;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,26 +25,26 @@ class EngineModelTest {
   private static final int MAX_VALUE = 200;
 
   @Test
-  void holdsWhatASortedMapWouldHold() {
-    Seeds.each(SEEDS, seed -> new Run(seed).run());
+  void matchesSortedMapModel() {
+    SeededSimulationRunner.each(SEEDS, seed -> new Run(seed).run());
   }
 
   private record Pinned(Snapshot snapshot, List<NavigableMap<byte[], byte[]>> contents) {}
 
   private static final class Run {
     private final Random random;
-    private final Model model = new Model();
+    private final StoreReferenceModel model = new StoreReferenceModel();
     private final List<Pinned> pins = new ArrayList<>();
     private final List<CompactionJob> jobs = new ArrayList<>(); // picked; finished in random order
     private final StoreOptions options;
-    private SimDisk disk;
-    private Engine engine;
+    private SimLsmDisk disk;
+    private LsmEngine engine;
 
     Run(long seed) throws IOException {
       random = new Random(seed * 0x9e3779b97f4a7c15L);
       options = options(random);
-      disk = new SimDisk(seed, 1L << 30);
-      engine = EngineRun.open(disk, options);
+      disk = new SimLsmDisk(seed, 1L << 30);
+      engine = SingleThreadedEngineDriver.open(disk, options);
     }
 
     private static StoreOptions options(Random random) {
@@ -87,7 +87,7 @@ class EngineModelTest {
         }
       }
       finishJobs();
-      EngineRun.settle(engine);
+      SingleThreadedEngineDriver.runBackgroundWork(engine);
       check();
       pins.forEach(pin -> pin.snapshot().close());
       engine.close();
@@ -98,7 +98,7 @@ class EngineModelTest {
     }
 
     private void write() throws IOException {
-      if (engine.mustWait()) {
+      if (engine.mustStall()) {
         finishJobs();
       }
       List<WriteBatch> group = new ArrayList<>();
@@ -106,33 +106,34 @@ class EngineModelTest {
         group.add(model.next(random, engine, KEYS, MAX_VALUE));
       }
       Durability durability = random.nextBoolean() ? Durability.SYNC : Durability.OS;
-      EngineRun.write(engine, group, durability).forEach(done -> assertThat(done).isCompleted());
+      SingleThreadedEngineDriver.write(engine, group, durability)
+          .forEach(done -> assertThat(done).isCompleted());
     }
 
     private void check() {
-      Model.check(engine, now(), -1, random, KEYS);
+      StoreReferenceModel.check(engine, now(), -1, random, KEYS);
       for (Pinned pin : pins) {
-        Model.check(engine, pin.contents(), pin.snapshot().sequence(), random, KEYS);
+        StoreReferenceModel.check(engine, pin.contents(), pin.snapshot().sequence(), random, KEYS);
       }
     }
 
-    private void reopen(SimDisk next) throws IOException {
+    private void reopen(SimLsmDisk next) throws IOException {
       pins.forEach(pin -> pin.snapshot().close());
       pins.clear();
       finishJobs();
       engine.close();
       disk = next;
-      engine = EngineRun.open(disk, options);
+      engine = SingleThreadedEngineDriver.open(disk, options);
     }
 
     /** Continues with a restored checkpoint. */
     private void restore() throws IOException {
       engine.rotate();
-      EngineRun.settle(engine);
-      SimDisk checkpoint = disk.directory();
-      SimDisk restored = disk.directory();
+      SingleThreadedEngineDriver.runBackgroundWork(engine);
+      SimLsmDisk checkpoint = disk.directory();
+      SimLsmDisk restored = disk.directory();
       assertThat(engine.checkpoint(checkpoint, Optional.<Disk>empty())).isEqualTo(model.size());
-      assertThat(Restore.run(checkpoint, restored, options)).isEqualTo(model.size());
+      assertThat(CheckpointRestorer.run(checkpoint, restored, options)).isEqualTo(model.size());
       reopen(restored);
     }
 
@@ -140,12 +141,12 @@ class EngineModelTest {
     private void materialise() throws IOException {
       Pinned pinned =
           pins.isEmpty() ? new Pinned(engine.snapshot(), now()) : pins.remove(pins.size() - 1);
-      SimDisk target = disk.directory();
+      SimLsmDisk target = disk.directory();
       try (Snapshot snapshot = pinned.snapshot()) {
-        ((PinnedSnapshot) snapshot).materialiser(target, Selection.all()).run();
+        ((PinnedSnapshot) snapshot).exporter(target, Selection.all()).run();
       }
-      try (Engine copy = EngineRun.open(target, options)) {
-        Model.check(copy, pinned.contents(), -1, random, KEYS);
+      try (LsmEngine copy = SingleThreadedEngineDriver.open(target, options)) {
+        StoreReferenceModel.check(copy, pinned.contents(), -1, random, KEYS);
       }
     }
 

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.DiskFile;
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.lsm.tool.RepairReport;
-import io.troupe.lsm.tool.RepairRun;
+import io.troupe.lsm.tool.SimDiskRepairDriver;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -24,34 +24,34 @@ class LogEndTest {
 
   /** Changes the newest segment of the log. */
   private interface Damage {
-    void to(SimDisk disk, String segment) throws IOException;
+    void to(SimLsmDisk disk, String segment) throws IOException;
   }
 
   @Test
-  void aClosedStoreMissesTheEndOfItsLog() throws IOException {
+  void closedStoreDetectsTruncatedLog() throws IOException {
     for (Durability durability : Durability.values()) {
-      missesIt(durability, SimDisk::delete);
-      missesIt(durability, (disk, segment) -> cut(disk, segment, 4096));
-      missesIt(durability, (disk, segment) -> cut(disk, segment, 5000));
+      assertDetected(durability, SimLsmDisk::delete);
+      assertDetected(durability, (disk, segment) -> truncate(disk, segment, 4096));
+      assertDetected(durability, (disk, segment) -> truncate(disk, segment, 5000));
     }
   }
 
-  private static void missesIt(Durability durability, Damage damage) throws IOException {
-    var disk = new SimDisk(1, 1L << 30);
-    try (Engine engine = EngineRun.open(disk, OPTIONS)) {
+  private static void assertDetected(Durability durability, Damage damage) throws IOException {
+    var disk = new SimLsmDisk(1, 1L << 30);
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, OPTIONS)) {
       write(engine, durability);
     }
     damage.to(disk, newest(disk));
     disk.sync();
 
-    assertThatThrownBy(() -> EngineRun.open(disk, OPTIONS))
+    assertThatThrownBy(() -> SingleThreadedEngineDriver.open(disk, OPTIONS))
         .isInstanceOf(CorruptionException.class)
         .hasMessageContaining("wal-");
 
-    RepairReport report = RepairRun.run(disk, false, Map.of());
+    RepairReport report = SimDiskRepairDriver.run(disk, false, Map.of());
     assertThat(report.losses()).extracting(Loss::lastSequence).contains((long) BATCHES);
-    assertThat(RepairRun.broken(disk)).isEmpty();
-    try (Engine engine = EngineRun.open(disk, OPTIONS)) {
+    assertThat(SimDiskRepairDriver.findCorruption(disk)).isEmpty();
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, OPTIONS)) {
       Index index = engine.index("a");
       long lost = report.losses().getFirst().firstSequence();
       assertThat(lost).isBetween(2L, (long) BATCHES);
@@ -64,52 +64,52 @@ class LogEndTest {
   }
 
   @Test
-  void aRestoredStoreMissesTheEndOfItsLogToo() throws IOException {
-    var disk = new SimDisk(1, 1L << 30);
-    try (Engine engine = EngineRun.open(disk, OPTIONS)) {
+  void restoredStoreDetectsTruncatedLog() throws IOException {
+    var disk = new SimLsmDisk(1, 1L << 30);
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, OPTIONS)) {
       write(engine, Durability.SYNC);
     }
-    SimDisk restored = disk.directory();
-    assertThat(Restore.run(disk, restored, OPTIONS)).isEqualTo(BATCHES);
-    assertThat(RepairRun.broken(restored)).isEmpty();
+    SimLsmDisk restored = disk.directory();
+    assertThat(CheckpointRestorer.run(disk, restored, OPTIONS)).isEqualTo(BATCHES);
+    assertThat(SimDiskRepairDriver.findCorruption(restored)).isEmpty();
     restored.delete(newest(restored));
 
-    assertThatThrownBy(() -> EngineRun.open(restored, OPTIONS))
+    assertThatThrownBy(() -> SingleThreadedEngineDriver.open(restored, OPTIONS))
         .isInstanceOf(CorruptionException.class);
   }
 
   /** Detected even without a clean close, because preallocated segments record their length. */
   @Test
-  void aFilledSegmentThatWasCutIsNoTornTail() throws IOException {
-    var disk = new SimDisk(1, 1L << 30);
-    Engine crashed = EngineRun.open(disk, OPTIONS);
+  void truncatedPreallocatedSegmentIsCorruption() throws IOException {
+    var disk = new SimLsmDisk(1, 1L << 30);
+    LsmEngine crashed = SingleThreadedEngineDriver.open(disk, OPTIONS);
     write(crashed, Durability.SYNC);
-    SimDisk after = disk.afterPowerLoss();
-    cut(after, newest(after), 5000);
+    SimLsmDisk after = disk.afterPowerLoss();
+    truncate(after, newest(after), 5000);
 
-    assertThatThrownBy(() -> EngineRun.open(after, OPTIONS))
+    assertThatThrownBy(() -> SingleThreadedEngineDriver.open(after, OPTIONS))
         .isInstanceOf(CorruptionException.class)
         .hasMessageContaining("the file ends");
   }
 
-  private static void write(Engine engine, Durability durability) throws IOException {
+  private static void write(LsmEngine engine, Durability durability) throws IOException {
     for (int i = 1; i <= BATCHES; i++) {
       var batch = new WriteBatch().put(engine.index("a"), bytes("key " + i), new byte[100]);
-      EngineRun.write(engine, List.of(batch), durability);
+      SingleThreadedEngineDriver.write(engine, List.of(batch), durability);
       if (i % 100 == 0) {
         engine.prepare();
       }
     }
   }
 
-  private static void cut(SimDisk disk, String name, long size) throws IOException {
+  private static void truncate(SimLsmDisk disk, String name, long size) throws IOException {
     try (DiskFile file = disk.open(name)) {
       file.truncate(size);
       file.force();
     }
   }
 
-  private static String newest(SimDisk disk) throws IOException {
+  private static String newest(SimLsmDisk disk) throws IOException {
     return disk.list().stream().filter(name -> name.endsWith(".log")).toList().getLast();
   }
 }

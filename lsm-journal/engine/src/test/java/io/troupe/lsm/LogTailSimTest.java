@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.entry.Kind;
 import io.troupe.lsm.wal.Operations;
-import io.troupe.testkit.Loggers;
+import io.troupe.testkit.LogbackLoggers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -27,24 +27,25 @@ import org.junit.jupiter.api.Test;
 class LogTailSimTest {
 
   private static final int SEEDS = 150;
-  private static final int LIVES = 3;
+  private static final int INCARNATIONS = 3;
   private static final int STEPS = 120;
-  private static final StoreOptions OPTIONS = EngineRun.TINY.withWalRetainBytes(64 << 10);
+  private static final StoreOptions OPTIONS =
+      SingleThreadedEngineDriver.TINY.withWalRetainBytes(64 << 10);
 
   private int delivered;
   private int compacted;
-  private int losses;
+  private int powerLosses;
 
   /** Silenced, because most runs end with a logged disk failure. */
-  private static final Logger LOG = Loggers.of(Store.class);
+  private static final Logger LOG = LogbackLoggers.of(Store.class);
 
   @BeforeAll
-  static void quiet() {
+  static void disableLogging() {
     LOG.setLevel(Level.OFF);
   }
 
   @AfterAll
-  static void loud() {
+  static void restoreLogging() {
     LOG.setLevel(null);
   }
 
@@ -59,7 +60,7 @@ class LogTailSimTest {
     }
     assertThat(delivered).isGreaterThan(10_000);
     assertThat(compacted).isGreaterThan(10);
-    assertThat(losses).isGreaterThan(SEEDS);
+    assertThat(powerLosses).isGreaterThan(SEEDS);
   }
 
   private final class Run {
@@ -72,26 +73,26 @@ class LogTailSimTest {
     }
 
     void run() throws IOException {
-      var disk = new SimDisk(random.nextLong(), 1L << 30);
-      for (int life = 0; life < LIVES; life++) {
+      var disk = new SimLsmDisk(random.nextLong(), 1L << 30);
+      for (int incarnation = 0; incarnation < INCARNATIONS; incarnation++) {
         disk.losePowerAt(disk.operations() + random.nextInt(10 * STEPS));
-        try (Engine engine = EngineRun.open(disk, OPTIONS)) {
+        try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, OPTIONS)) {
           assertThat(engine.lastSequence()).isBetween(safe, (long) written.size());
           written.subList((int) engine.lastSequence(), written.size()).clear();
-          live(engine, disk);
-        } catch (SimDisk.PowerLoss e) {
+          runWorkload(engine, disk);
+        } catch (SimLsmDisk.PowerLoss e) {
           assertThat(disk.isDead()).isTrue();
         } catch (StoreException e) {
-          assertThat(e).hasRootCauseInstanceOf(SimDisk.PowerLoss.class);
+          assertThat(e).hasRootCauseInstanceOf(SimLsmDisk.PowerLoss.class);
         }
         if (disk.isDead()) {
           disk = disk.afterPowerLoss();
-          losses++;
+          powerLosses++;
         }
       }
     }
 
-    private void live(Engine engine, SimDisk disk) throws IOException {
+    private void runWorkload(LsmEngine engine, SimLsmDisk disk) throws IOException {
       List<LogTail> tails = new ArrayList<>();
       List<Boolean> durable = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
@@ -101,7 +102,7 @@ class LogTailSimTest {
       for (int step = 0; step < STEPS; step++) {
         switch (random.nextInt(12)) {
           case 0 -> engine.flush();
-          case 1 -> EngineRun.settle(engine);
+          case 1 -> SingleThreadedEngineDriver.runBackgroundWork(engine);
           case 2 -> engine.rotate();
           case 3 -> engine.prepare();
           case 4, 5, 6 -> {
@@ -120,12 +121,13 @@ class LogTailSimTest {
       }
     }
 
-    private LogTail tail(Engine engine, boolean durable) {
+    private LogTail tail(LsmEngine engine, boolean durable) {
       return engine.tail(1 + random.nextInt(written.size() + 1), durable, () -> {});
     }
 
-    private void poll(Engine engine, List<LogTail> tails, List<Boolean> durable, int i, int most) {
-      for (int left = most; left > 0; left--) {
+    private void poll(
+        LsmEngine engine, List<LogTail> tails, List<Boolean> durable, int i, int maxBatches) {
+      for (int left = maxBatches; left > 0; left--) {
         long next = tails.get(i).position();
         Optional<LoggedBatch> polled;
         try {
@@ -153,18 +155,19 @@ class LogTailSimTest {
       }
     }
 
-    private void write(Engine engine, SimDisk disk) throws IOException {
+    private void write(LsmEngine engine, SimLsmDisk disk) throws IOException {
       List<WriteBatch> group = new ArrayList<>();
       for (int left = 1 + random.nextInt(3); left > 0; left--) {
         group.add(batch(engine));
       }
       List<CompletableFuture<Long>> acknowledged =
-          EngineRun.write(engine, group, random.nextInt(3) == 0 ? Durability.SYNC : Durability.OS);
+          SingleThreadedEngineDriver.write(
+              engine, group, random.nextInt(3) == 0 ? Durability.SYNC : Durability.OS);
       disk.list(); // throws after a power loss
       acknowledged.forEach(done -> assertThat(done).isCompleted());
     }
 
-    private WriteBatch batch(Engine engine) {
+    private WriteBatch batch(LsmEngine engine) {
       var batch = new WriteBatch();
       List<String> operations = new ArrayList<>();
       // Use distinct keys, because a batch coalesces increments of the same counter.

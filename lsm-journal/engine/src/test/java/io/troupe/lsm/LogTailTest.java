@@ -3,9 +3,9 @@ package io.troupe.lsm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.entry.Kind;
-import io.troupe.lsm.tool.RepairRun;
+import io.troupe.lsm.tool.SimDiskRepairDriver;
 import io.troupe.lsm.wal.SegmentPool;
 import io.troupe.lsm.wal.Wal;
 import io.troupe.lsm.wal.WalFormat;
@@ -29,19 +29,19 @@ class LogTailTest {
 
   private static final byte[] KEY = {1};
 
-  private static final StoreOptions KEEPS =
+  private static final StoreOptions WITH_RETENTION =
       new StoreOptions(64 << 10, 32 << 10, 4 << 20, 64 << 10, 4, 32 << 10, 0)
           .withWalRetainBytes(256 << 10);
 
   @Test
-  void deliversWhatIsThereAndThenWhatComes() throws Exception {
-    var disk = new SimDisk(1, 64 << 20);
-    try (Store store = Store.open(disk, KEEPS.withEpoch(3))) {
+  void deliversExistingThenNewBatches() throws Exception {
+    var disk = new SimLsmDisk(1, 64 << 20);
+    try (Store store = Store.open(disk, WITH_RETENTION.withEpoch(3))) {
       for (int i = 1; i <= 40; i++) {
         store.commitAndWait(batch(store, i), Durability.SYNC);
       }
     }
-    try (Store store = Store.open(disk, KEEPS.withEpoch(4))) {
+    try (Store store = Store.open(disk, WITH_RETENTION.withEpoch(4))) {
       var more = new Semaphore(0);
       try (LogTail tail = store.tail(11, true, more::release)) {
         for (int i = 11; i <= 40; i++) {
@@ -61,15 +61,15 @@ class LogTailTest {
 
   /** Models a callback whose executor was shut down before the tail was closed. */
   @Test
-  void aFollowerThatFailsIsNoFailureOfTheStore() throws Exception {
-    var told = new AtomicInteger();
-    try (Store store = Store.open(new SimDisk(1, 64 << 20), KEEPS);
+  void callbackFailureDoesNotFailStore() throws Exception {
+    var notifications = new AtomicInteger();
+    try (Store store = Store.open(new SimLsmDisk(1, 64 << 20), WITH_RETENTION);
         LogTail tail =
             store.tail(
                 1,
                 false,
                 () -> {
-                  told.incrementAndGet();
+                  notifications.incrementAndGet();
                   throw new RejectedExecutionException("shut down");
                 })) {
       assertThat(tail.poll()).isEmpty();
@@ -78,22 +78,22 @@ class LogTailTest {
       }
 
       assertThat(store.failure()).isEmpty();
-      assertThat(told).hasValueGreaterThanOrEqualTo(3);
+      assertThat(notifications).hasValueGreaterThanOrEqualTo(3);
       assertThat(tail.poll()).isPresent();
     }
   }
 
   /** Each close writes an empty frame. */
   @Test
-  void readsOnBehindTheSealOfAClosedStore() throws IOException {
-    var disk = new SimDisk(1, 64 << 20);
+  void readsPastSealFrames() throws IOException {
+    var disk = new SimLsmDisk(1, 64 << 20);
     for (int i = 1; i <= 4; i++) {
-      try (Store store = Store.open(disk, KEEPS.withEpoch(i))) {
+      try (Store store = Store.open(disk, WITH_RETENTION.withEpoch(i))) {
         store.commitAndWait(batch(store, i), Durability.SYNC);
       }
-      assertThat(RepairRun.broken(disk)).isEmpty();
+      assertThat(SimDiskRepairDriver.findCorruption(disk)).isEmpty();
     }
-    try (Store store = Store.open(disk, KEEPS)) {
+    try (Store store = Store.open(disk, WITH_RETENTION)) {
       assertThat(store.stats().lastSequence()).isEqualTo(4);
       for (int from = 1; from <= 5; from++) {
         try (LogTail tail = store.tail(from, true, () -> {})) {
@@ -107,14 +107,14 @@ class LogTailTest {
   }
 
   @Test
-  void deliversWhatIsDurableOnlyWhenAskedTo() throws IOException {
-    var disk = new SimDisk(1, 64 << 20);
-    try (Engine engine = EngineRun.open(disk, KEEPS);
+  void durableTailWithholdsUnsyncedBatches() throws IOException {
+    var disk = new SimLsmDisk(1, 64 << 20);
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, WITH_RETENTION);
         LogTail durable = engine.tail(1, true, () -> {});
         LogTail visible = engine.tail(1, false, () -> {})) {
       Index index = engine.index("a");
       for (int i = 1; i <= 2; i++) {
-        EngineRun.write(
+        SingleThreadedEngineDriver.write(
             engine,
             List.of(new WriteBatch().put(index, new byte[] {1}, new byte[] {(byte) i})),
             i == 1 ? Durability.OS : Durability.SYNC);
@@ -131,22 +131,22 @@ class LogTailTest {
 
   /** Each commit races with a poll that finds nothing. */
   @Test
-  void isToldOfEveryBatchThatComesWhileItLooks() throws Exception {
+  void losesNoWakeUpDuringPoll() throws Exception {
     int batches = 5_000;
     var more = new Semaphore(0);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-        Store store = Store.open(new SimDisk(1, 256 << 20), StoreOptions.small());
+        Store store = Store.open(new SimLsmDisk(1, 256 << 20), StoreOptions.small());
         LogTail tail = store.tail(1, false, more::release)) {
       var received = new Semaphore(0);
       Future<Boolean> writer =
           threads.submit(
               () -> {
-                boolean heard = true;
-                for (int i = 1; i <= batches && heard; i++) {
+                boolean delivered = true;
+                for (int i = 1; i <= batches && delivered; i++) {
                   store.commitAndWait(batch(store, i), Durability.OS);
-                  heard = received.tryAcquire(10, TimeUnit.SECONDS);
+                  delivered = received.tryAcquire(10, TimeUnit.SECONDS);
                 }
-                return heard;
+                return delivered;
               });
       for (int i = 1; i <= batches; i++) {
         Optional<LoggedBatch> polled = tail.poll();
@@ -162,21 +162,21 @@ class LogTailTest {
   }
 
   @Test
-  void findsABatchThatComesBeforeAnybodyKnowsThatItWaits() throws IOException {
-    var disk = new SimDisk(1, 64 << 20);
-    var looks = new AtomicInteger();
-    var told = new AtomicInteger();
-    var tails = new Tails();
+  void findsBatchCommittedBeforeWaitFlagIsSet() throws IOException {
+    var disk = new SimLsmDisk(1, 64 << 20);
+    var limitReads = new AtomicInteger();
+    var notifications = new AtomicInteger();
+    var logTailRegistry = new LogTailRegistry();
     try (var pool = new SegmentPool(disk, 64 << 10, 1)) {
       var log = new WalSegments(pool, 64 << 10, 0);
       try (var wal = new Wal(pool, log, 0);
           var tail =
               new LogTail(
                   new WalTail(disk, log, 1),
-                  new Indices(),
-                  () -> looks.getAndIncrement() == 0 ? 0 : 1,
-                  told::incrementAndGet,
-                  tails)) {
+                  new IndexRegistry(),
+                  () -> limitReads.getAndIncrement() == 0 ? 0 : 1,
+                  notifications::incrementAndGet,
+                  logTailRegistry)) {
         ByteBuffer frame = ByteBuffer.allocateDirect(256);
         WalFormat.begin(frame, wal.salt(), 1, wal.durable(), wal.start(), 1, 0);
         WalFormat.batch(frame, 0);
@@ -185,38 +185,39 @@ class LogTailTest {
         wal.append(frame, 1);
 
         assertThat(tail.poll().orElseThrow().operations()).isEmpty();
-        tails.signal();
-        assertThat(told).hasValue(0); // the poll succeeded, so the tail is not waiting
+        logTailRegistry.signal();
+        assertThat(notifications).hasValue(0); // the poll succeeded, so the tail is not waiting
       }
     }
   }
 
   /** Each empty poll leads to one notification, whichever event makes a batch readable. */
   @Test
-  void isToldWhenWhatWasWrittenBecomesDurable() throws IOException {
-    var disk = new SimDisk(1, 64 << 20);
+  void isNotifiedWhenBatchBecomesDurable() throws IOException {
+    var disk = new SimLsmDisk(1, 64 << 20);
     var now = new AtomicLong();
-    var told = new AtomicInteger();
-    try (Engine engine = Engine.open(disk, KEEPS, EngineRun.NONE, now::get);
-        LogTail tail = engine.tail(1, true, told::incrementAndGet)) {
+    var notifications = new AtomicInteger();
+    try (LsmEngine engine =
+            LsmEngine.open(disk, WITH_RETENTION, SingleThreadedEngineDriver.NONE, now::get);
+        LogTail tail = engine.tail(1, true, notifications::incrementAndGet)) {
       Index index = engine.index("a");
       assertThat(tail.poll()).isEmpty();
       for (int i = 1; i <= 2; i++) {
         // An unsynced batch may cause a spurious wake-up.
-        EngineRun.write(
+        SingleThreadedEngineDriver.write(
             engine, List.of(new WriteBatch().put(index, KEY, KEY)), Durability.INTERVAL);
         assertThat(tail.poll()).isEmpty();
-        int before = told.get();
+        int before = notifications.get();
         if (i == 1) {
           now.addAndGet(TimeUnit.SECONDS.toNanos(2));
           engine.syncIfDue();
         } else {
           engine.rotate();
         }
-        assertThat(told.get()).isEqualTo(before + 1);
+        assertThat(notifications.get()).isEqualTo(before + 1);
         engine.syncIfDue();
         engine.rotate();
-        assertThat(told.get()).isEqualTo(before + 1);
+        assertThat(notifications.get()).isEqualTo(before + 1);
         assertThat(tail.poll()).isPresent();
         assertThat(tail.poll()).isEmpty();
       }
@@ -226,13 +227,14 @@ class LogTailTest {
   /** Includes frames larger than the read buffer and larger than a segment. */
   @Test
   void readsLongFrames() throws IOException {
-    var disk = new SimDisk(1, 64 << 20);
-    try (Engine engine = EngineRun.open(disk, KEEPS.withWalRetainBytes(64 << 20));
+    var disk = new SimLsmDisk(1, 64 << 20);
+    try (LsmEngine engine =
+            SingleThreadedEngineDriver.open(disk, WITH_RETENTION.withWalRetainBytes(64 << 20));
         LogTail tail = engine.tail(1, false, () -> {})) {
       Index index = engine.index("a");
       int[] sizes = {10, 40_000, 70_000, 10, 65_400, 300_000, 10};
       for (int size : sizes) {
-        EngineRun.write(
+        SingleThreadedEngineDriver.write(
             engine, List.of(new WriteBatch().put(index, KEY, new byte[size])), Durability.OS);
       }
       for (int size : sizes) {
@@ -242,20 +244,20 @@ class LogTailTest {
   }
 
   @Test
-  void tellsWhoFellBehindWhatIsKept() throws IOException {
-    var disk = new SimDisk(1, 64 << 20);
-    try (Engine engine = EngineRun.open(disk, KEEPS);
+  void laggingTailFailsWithCompacted() throws IOException {
+    var disk = new SimLsmDisk(1, 64 << 20);
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, WITH_RETENTION);
         LogTail slow = engine.tail(1, true, () -> {})) {
       Index index = engine.index("a");
       for (int i = 1; i <= 1_000; i++) {
-        EngineRun.write(
+        SingleThreadedEngineDriver.write(
             engine,
             List.of(new WriteBatch().put(index, new byte[] {1}, new byte[2_000])),
             Durability.SYNC);
         if (i == 1) {
           assertThat(slow.poll()).isPresent();
         }
-        EngineRun.settle(engine);
+        SingleThreadedEngineDriver.runBackgroundWork(engine);
       }
       assertThatThrownBy(
               () -> {
@@ -275,12 +277,12 @@ class LogTailTest {
   }
 
   @Test
-  void namesFileAndOffsetOfWhatDoesNotVerify() throws IOException {
-    var disk = new SimDisk(1, 64 << 20);
-    try (Engine engine = EngineRun.open(disk, KEEPS)) {
+  void reportsLocationOfCorruption() throws IOException {
+    var disk = new SimLsmDisk(1, 64 << 20);
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, WITH_RETENTION)) {
       Index index = engine.index("a");
       for (int i = 1; i <= 3; i++) {
-        EngineRun.write(
+        SingleThreadedEngineDriver.write(
             engine,
             List.of(new WriteBatch().put(index, new byte[] {1}, new byte[1_000])),
             Durability.SYNC);

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.entry.Delta;
 import io.troupe.lsm.entry.Keys;
 import java.io.IOException;
@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
  */
 class RangeDeleteTest {
 
-  private final SimDisk disk = new SimDisk(1, 1L << 30);
-  private Engine engine;
+  private final SimLsmDisk disk = new SimLsmDisk(1, 1L << 30);
+  private LsmEngine engine;
   private Index index;
 
   @BeforeEach
   void open() throws IOException {
-    engine = EngineRun.open(disk, EngineRun.TINY);
+    engine = SingleThreadedEngineDriver.open(disk, SingleThreadedEngineDriver.TINY);
     index = engine.index("a");
   }
 
@@ -43,7 +43,7 @@ class RangeDeleteTest {
 
     write(new WriteBatch().deleteRange(index, key(0), key(5_000)));
     engine.rotate();
-    EngineRun.settle(engine);
+    SingleThreadedEngineDriver.runBackgroundWork(engine);
 
     assertThat(tables).isGreaterThan(60_000);
     assertThat(engine.stats(0).tableBytes()).isLessThan(2_000);
@@ -52,7 +52,7 @@ class RangeDeleteTest {
   }
 
   @Test
-  void passesOverADeletedRangeInBothDirections() throws IOException {
+  void seeksPastDeletedRangeInBothDirections() throws IOException {
     fill();
     write(new WriteBatch().deleteRange(index, key(3), key(1_990)));
     write(new WriteBatch().put(index, key(1_000), new byte[1]));
@@ -72,7 +72,7 @@ class RangeDeleteTest {
   }
 
   @Test
-  void theOrderWithinABatchCounts() throws IOException {
+  void appliesBatchOperationsInOrder() throws IOException {
     write(new WriteBatch().put(index, key(1), new byte[1]).deleteRange(index, key(0), key(9)));
     assertThat(engine.get(index, key(1), -1)).isEmpty();
 
@@ -92,7 +92,7 @@ class RangeDeleteTest {
   }
 
   @Test
-  void whatIsAddedToNoNumberIsToldToWhoGetsItAndStopsNobodyElse() throws IOException {
+  void incrementOfNonCounterFailsOnlyPointReads() throws IOException {
     write(new WriteBatch().put(index, key(1), new byte[7]));
     write(new WriteBatch().add(index, key(1), 1));
 
@@ -107,7 +107,7 @@ class RangeDeleteTest {
         }
       }
       engine.rotate();
-      EngineRun.settle(engine);
+      SingleThreadedEngineDriver.runBackgroundWork(engine);
     }
     write(new WriteBatch().delete(index, key(1)).add(index, key(1), 2));
     assertThat(engine.get(index, key(1), -1)).hasValue(Delta.value(2));
@@ -139,7 +139,7 @@ class RangeDeleteTest {
 
   /** As with cursors, a bound may be a maximum-length key plus a zero byte. */
   @Test
-  void takesBoundsThatAreLongerThanAKey() throws IOException {
+  void acceptsOverlongBounds() throws IOException {
     byte[] last = new byte[WriteBatch.MAX_KEY_BYTES];
     java.util.Arrays.fill(last, (byte) 0xff);
     byte[] long1 = java.util.Arrays.copyOf(new byte[] {1}, WriteBatch.MAX_KEY_BYTES);
@@ -168,13 +168,13 @@ class RangeDeleteTest {
   }
 
   @Test
-  void aConditionSeesDeletesOfRanges() throws IOException {
+  void preconditionSeesRangeDeletes() throws IOException {
     long first = write(new WriteBatch().put(index, key(1), new byte[1]));
     write(new WriteBatch().deleteRange(index, key(0), key(9)));
 
     assertThat(isRefused(first)).isTrue();
     engine.rotate();
-    EngineRun.settle(engine);
+    SingleThreadedEngineDriver.runBackgroundWork(engine);
     assertThat(isRefused(first)).isTrue();
     assertThat(isRefused(0)).isFalse();
   }
@@ -195,7 +195,7 @@ class RangeDeleteTest {
       write(new WriteBatch().put(index, key(i), value));
     }
     engine.rotate();
-    EngineRun.settle(engine);
+    SingleThreadedEngineDriver.runBackgroundWork(engine);
   }
 
   private long blocks() {
@@ -203,14 +203,16 @@ class RangeDeleteTest {
   }
 
   private long write(WriteBatch batch) throws IOException {
-    return EngineRun.write(engine, List.of(batch), Durability.OS).getFirst().join();
+    return SingleThreadedEngineDriver.write(engine, List.of(batch), Durability.OS)
+        .getFirst()
+        .join();
   }
 
   private boolean isRefused(long expected) throws IOException {
     WriteBatch batch =
         new WriteBatch().expect(index, key(1), expected).put(index, key(1), new byte[2]);
     CompletableFuture<Long> done =
-        EngineRun.write(engine, List.of(batch), Durability.OS).getFirst();
+        SingleThreadedEngineDriver.write(engine, List.of(batch), Durability.OS).getFirst();
     return done.isCompletedExceptionally();
   }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.FileDisk;
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.tool.Dump;
 import io.troupe.lsm.tool.Entry;
 import io.troupe.lsm.tool.Finding;
@@ -40,14 +40,14 @@ class RetainedLogTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 3})
-  void keepsAsManyAsTheBoundSaysAndAllOfThemCanBeRead(int kept) throws IOException {
-    var disk = new SimDisk(1, 64 << 20);
-    try (Engine engine = EngineRun.open(disk, keeping(kept))) {
+  void retainsConfiguredNumberOfReadableSegments(int kept) throws IOException {
+    var disk = new SimLsmDisk(1, 64 << 20);
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, retaining(kept))) {
       for (int i = 1; i <= 900; i++) {
         add(engine);
-        EngineRun.settle(engine);
+        SingleThreadedEngineDriver.runBackgroundWork(engine);
         if (i % 7 == 0) {
-          checkKept(engine, disk, kept);
+          checkRetained(engine, disk, kept);
         }
       }
       assertThat(version(disk).walFrom()).isGreaterThan(8);
@@ -55,12 +55,12 @@ class RetainedLogTest {
   }
 
   @Test
-  void aStartKeepsThemWithinItsOwnBoundAndReplaysNoneTwice() throws IOException {
-    SimDisk disk = new SimDisk(1, 64 << 20);
+  void restartAppliesNewRetentionWithoutReplayingTwice() throws IOException {
+    SimLsmDisk disk = new SimLsmDisk(1, 64 << 20);
     long count = 0;
     for (int kept : new int[] {3, 3, 2, 5, 0}) {
       long oldest = count == 0 ? 1 : WalReplay.segments(disk).getFirst();
-      try (Engine engine = EngineRun.open(disk, keeping(kept))) {
+      try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, retaining(kept))) {
         assertThat(engine.lastSequence()).isEqualTo(count);
         assertThat(counter(engine)).isEqualTo(count);
         assertThat(WalReplay.segments(disk).getFirst())
@@ -68,12 +68,12 @@ class RetainedLogTest {
         checkReadable(engine, disk);
         for (int i = 0; i < 400; i++, count++) {
           add(engine);
-          EngineRun.settle(engine);
+          SingleThreadedEngineDriver.runBackgroundWork(engine);
         }
-        checkKept(engine, disk, kept);
+        checkRetained(engine, disk, kept);
       }
       disk = disk.afterPowerLoss();
-      try (ReadOnlyStore found = ReadOnlyStore.open(disk, keeping(kept))) {
+      try (ReadOnlyStore found = ReadOnlyStore.open(disk, retaining(kept))) {
         assertThat(found.lastSequence()).isEqualTo(count);
         byte[] value = found.get(found.index("a").orElseThrow(), COUNTER).orElseThrow();
         assertThat(ByteBuffer.wrap(value).getLong()).isEqualTo(count);
@@ -82,14 +82,14 @@ class RetainedLogTest {
   }
 
   @Test
-  void toolsTakeThemForWhatTheyAre() throws IOException {
+  void toolsRecognizeRetainedSegments() throws IOException {
     Path store = directory.resolve("store");
     Path copy = directory.resolve("copy");
     FileDisk disk = FileDisk.in(store);
-    try (Engine engine = EngineRun.open(disk, keeping(2))) {
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, retaining(2))) {
       for (int i = 1; i <= 400; i++) {
         add(engine);
-        EngineRun.settle(engine);
+        SingleThreadedEngineDriver.runBackgroundWork(engine);
       }
       engine.checkpoint(FileDisk.in(copy), Optional.empty());
     }
@@ -125,24 +125,24 @@ class RetainedLogTest {
                 4096,
                 "a segment that recovery does not need, with a frame that does not verify"));
 
-    try (Engine engine = EngineRun.open(FileDisk.in(store), keeping(2))) {
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(FileDisk.in(store), retaining(2))) {
       assertThat(counter(engine)).isEqualTo(400);
       checkReadable(engine, disk);
     }
     assertThat(Verify.run(copy, finding -> {})).isZero();
     assertThat(WalReplay.segments(FileDisk.in(copy))).isEmpty();
-    try (Engine engine = EngineRun.open(FileDisk.in(copy), keeping(2))) {
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(FileDisk.in(copy), retaining(2))) {
       assertThat(counter(engine)).isEqualTo(engine.lastSequence()).isGreaterThan(300);
     }
   }
 
   @Test
-  void aFrameThatDoesNotVerifyIsNeverSkippedAtTheEndOfASegment() throws IOException {
-    var disk = new SimDisk(1, 64 << 20);
-    try (Engine engine = EngineRun.open(disk, keeping(3))) {
+  void corruptLastFrameOfSegmentIsNotSkipped() throws IOException {
+    var disk = new SimLsmDisk(1, 64 << 20);
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, retaining(3))) {
       while (WalReplay.segments(disk).getLast() < 4) {
         add(engine);
-        EngineRun.settle(engine);
+        SingleThreadedEngineDriver.runBackgroundWork(engine);
       }
       WalScan.Frame last = WalScan.read(disk, 1).frames().getLast();
       disk.corrupt(WalReplay.fileName(1), last.offset() + 100);
@@ -161,12 +161,12 @@ class RetainedLogTest {
   }
 
   @Test
-  void aSegmentThatHasTheNameOfAnotherOneIsCorrupt() throws IOException {
-    var disk = new SimDisk(1, 64 << 20);
-    try (Engine engine = EngineRun.open(disk, keeping(3))) {
+  void misnamedSegmentIsCorrupt() throws IOException {
+    var disk = new SimLsmDisk(1, 64 << 20);
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, retaining(3))) {
       while (WalReplay.segments(disk).getLast() < 4) {
         add(engine);
-        EngineRun.settle(engine);
+        SingleThreadedEngineDriver.runBackgroundWork(engine);
       }
       disk.rename(WalReplay.fileName(1), WalReplay.fileName(2));
       long first = WalScan.read(disk, 3).frames().getFirst().first();
@@ -177,26 +177,26 @@ class RetainedLogTest {
   }
 
   @Test
-  void areGivenUpBeforeABatchIsRefused() throws IOException {
-    var disk = new SimDisk(1, 1 << 20);
+  void deletesRetainedSegmentsBeforeRejectingBatch() throws IOException {
+    var disk = new SimLsmDisk(1, 1 << 20);
     StoreOptions options =
         new StoreOptions(SEGMENT_BYTES, 16 << 10, 1 << 20, 8 << 10, 8, 16 << 10, 128 << 10)
             .withWalRetainBytes(1 << 20);
     int stored = 0;
     boolean refused = false;
-    try (Engine engine = EngineRun.open(disk, options)) {
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, options)) {
       Index index = engine.index("a");
       while (!refused && stored < 10_000) {
         byte[] key = ByteBuffer.allocate(4).putInt(stored).array();
         byte[] value = new byte[1000];
         new Random(stored).nextBytes(value);
         refused =
-            EngineRun.write(
+            SingleThreadedEngineDriver.write(
                     engine, List.of(new WriteBatch().put(index, key, value)), Durability.SYNC)
                 .getFirst()
                 .isCompletedExceptionally();
         stored += refused ? 0 : 1;
-        EngineRun.settle(engine);
+        SingleThreadedEngineDriver.runBackgroundWork(engine);
       }
       assertThat(refused).isTrue();
       // The store must hold as much as it does without retention.
@@ -207,20 +207,20 @@ class RetainedLogTest {
   }
 
   @Test
-  void areGivenUpWhenAFlushMeetsAFullDisk() throws IOException {
-    var disk = new SimDisk(1, 2 << 20);
-    try (Engine engine = EngineRun.open(disk, keeping(4))) {
+  void deletesRetainedSegmentsWhenFlushRunsOutOfSpace() throws IOException {
+    var disk = new SimLsmDisk(1, 2 << 20);
+    try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, retaining(4))) {
       while (version(disk).walFrom() < 6) {
         add(engine);
-        EngineRun.settle(engine);
+        SingleThreadedEngineDriver.runBackgroundWork(engine);
       }
-      checkKept(engine, disk, 4);
+      checkRetained(engine, disk, 4);
       add(engine);
       try (DiskFile others = disk.create("of-others")) {
         others.write(0, ByteBuffer.allocate((int) disk.freeBytes() - 100));
       }
       engine.rotate();
-      EngineRun.settle(engine);
+      SingleThreadedEngineDriver.runBackgroundWork(engine);
 
       assertThat(engine.blockedBySpace()).isFalse();
       assertThat(version(disk).flushedSequence()).isEqualTo(engine.lastSequence());
@@ -229,14 +229,14 @@ class RetainedLogTest {
     }
   }
 
-  private static void checkKept(Engine engine, Disk disk, int kept) throws IOException {
+  private static void checkRetained(LsmEngine engine, Disk disk, int kept) throws IOException {
     long first = WalReplay.segments(disk).getFirst();
     assertThat(first).isEqualTo(Math.max(1, version(disk).walFrom() - kept));
     checkReadable(engine, disk);
   }
 
   /** Asserts that a tail can start at the oldest logged batch, but no earlier. */
-  private static void checkReadable(Engine engine, Disk disk) throws IOException {
+  private static void checkReadable(LsmEngine engine, Disk disk) throws IOException {
     long first = engine.lastSequence() + 1;
     for (long segment : WalReplay.segments(disk).reversed()) {
       List<WalScan.Frame> frames = WalScan.read(disk, segment).frames();
@@ -262,13 +262,14 @@ class RetainedLogTest {
     }
   }
 
-  private static void add(Engine engine) throws IOException {
+  private static void add(LsmEngine engine) throws IOException {
     Index index = engine.index("a");
     var batch = new WriteBatch().add(index, COUNTER, 1).put(index, KEY, new byte[1_900]);
-    assertThat(EngineRun.write(engine, List.of(batch), Durability.SYNC).getFirst()).isCompleted();
+    assertThat(SingleThreadedEngineDriver.write(engine, List.of(batch), Durability.SYNC).getFirst())
+        .isCompleted();
   }
 
-  private static long counter(Engine engine) {
+  private static long counter(LsmEngine engine) {
     return engine
         .get(engine.index("a"), COUNTER, -1)
         .map(value -> ByteBuffer.wrap(value).getLong())
@@ -279,7 +280,7 @@ class RetainedLogTest {
     return Manifest.load(disk).orElseThrow();
   }
 
-  private static StoreOptions keeping(int segments) {
+  private static StoreOptions retaining(int segments) {
     return new StoreOptions(SEGMENT_BYTES, 32 << 10, 4 << 20, 64 << 10, 4, 32 << 10, 0)
         .withWalRetainBytes((long) segments * SEGMENT_BYTES);
   }

@@ -4,7 +4,7 @@ import static io.troupe.lsm.StoreTest.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 class StoreFailureTest {
 
   @Test
-  void tellsWhatEndedItAndMayBeClosedByWhoIsTold() throws Exception {
-    var disk = new SimDisk(1, 1L << 30);
+  void listenerReceivesCauseAndMayCloseStore() throws Exception {
+    var disk = new SimLsmDisk(1, 1L << 30);
     Store store = Store.open(disk, StoreOptions.small());
     var closed = new CompletableFuture<IOException>();
     store
@@ -40,8 +40,8 @@ class StoreFailureTest {
   }
 
   @Test
-  void saysNothingWhenItIsClosed() throws Exception {
-    Store store = Store.open(new SimDisk(1, 1L << 30), StoreOptions.small());
+  void closeDoesNotNotifyListener() throws Exception {
+    Store store = Store.open(new SimLsmDisk(1, 1L << 30), StoreOptions.small());
 
     store.close();
 

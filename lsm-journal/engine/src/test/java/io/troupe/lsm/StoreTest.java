@@ -50,7 +50,7 @@ class StoreTest {
   }
 
   @Test
-  void snapshotsStayAsTheyWere() throws Exception {
+  void snapshotIgnoresLaterWrites() throws Exception {
     try (Store store = Store.open(directory, StoreOptions.small())) {
       Index a = store.index("a");
       long first = commit(store, new WriteBatch().put(a, bytes("k"), bytes("1")));
@@ -72,7 +72,7 @@ class StoreTest {
   }
 
   @Test
-  void isOpenOnceOnly() throws Exception {
+  void rejectsSecondOpen() throws Exception {
     try (Store store = Store.open(directory, StoreOptions.small())) {
       assertThat(store.hasRoom()).isTrue();
       assertThatThrownBy(() -> Store.open(directory, StoreOptions.small()))
@@ -81,7 +81,7 @@ class StoreTest {
   }
 
   @Test
-  void givesTheMemoryOfBlocksBackWithTheLastReader() throws Exception {
+  void freesBlockCacheAfterLastReader() throws Exception {
     Store store = Store.open(directory.resolve("store"), StoreOptions.small());
     Index a = store.index("a");
     commit(store, new WriteBatch().put(a, bytes("k"), bytes("1")).put(a, bytes("l"), bytes("2")));
@@ -102,7 +102,7 @@ class StoreTest {
   }
 
   @Test
-  void whoReadsWhileItIsClosedReadsOrIsTold() throws Exception {
+  void readDuringCloseSucceedsOrFailsWithClosed() throws Exception {
     for (int round = 0; round < 20; round++) {
       Store store = Store.open(directory.resolve("store" + round), StoreOptions.small());
       Index a = store.index("a");

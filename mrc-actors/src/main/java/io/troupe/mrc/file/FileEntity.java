@@ -13,9 +13,9 @@ import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.pekko.Fenced;
 import io.troupe.mrc.namespace.PersistenceIds;
-import io.troupe.mrc.placement.ByFreeSpace;
+import io.troupe.mrc.placement.FreeSpacePlacement;
+import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.Registry;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -49,7 +49,7 @@ public final class FileEntity {
   private static final int MAX_COUNTED = 1_000;
 
   /** The delay before a failed OSD truncate is retried, for as long as the entity lives. */
-  private static final Duration CUT_AGAIN = Duration.ofSeconds(1);
+  private static final Duration TRUNCATE_RETRY_DELAY = Duration.ofSeconds(1);
 
   /** Tells the entity to stop. */
   public record Stop() implements FileCommand.Local {}
@@ -59,14 +59,17 @@ public final class FileEntity {
   /**
    * A step has completed. A failed open is no longer counted.
    *
-   * @param cut the result, if it also answers all requests that wait for a pending truncate
+   * @param truncateResult the result, if it also answers all requests that wait for a pending
+   *     truncate
    */
   private record StepDone(
-      Optional<FileCommand.Open> notOpened, boolean toCut, Optional<Result<FileDescription>> cut)
+      Optional<FileCommand.Open> failedOpen,
+      boolean isTruncatePending,
+      Optional<Result<FileDescription>> truncateResult)
       implements FileCommand.Local {}
 
   /** Retries a pending truncate, since no client may ask for it. */
-  private record CutAgain() implements FileCommand.Local {}
+  private record RetryTruncate() implements FileCommand.Local {}
 
   private record Released(Result<Done> result) implements FileCommand.Local {}
 
@@ -79,74 +82,78 @@ public final class FileEntity {
   /**
    * Creates the entity of one file on this node.
    *
-   * @param tenure the epoch of the local Volume, or NONE while it is not serving. The in-memory
-   *     state is valid for one epoch only
+   * @param masterEpoch the epoch of the local Volume, or NONE while it is not serving. The
+   *     in-memory state is valid for one epoch only
    */
   public static Behavior<FileCommand> create(
-      FileId file, Entities entities, Duration timeout, Supplier<Epoch> tenure) {
+      FileId file, Entities entities, Duration timeout, Supplier<Epoch> masterEpoch) {
     return Behaviors.setup(
         context -> {
-          Truncation truncation = new Truncation(file, entities, timeout);
-          Relocation relocation =
-              new Relocation(truncation, Registry.get(context.getSystem()), new ByFreeSpace());
-          return new Live(context, file, truncation, relocation, tenure);
+          TruncateProtocol truncateProtocol = new TruncateProtocol(file, entities, timeout);
+          FileMigrationDriver fileMigrationDriver =
+              new FileMigrationDriver(
+                  truncateProtocol,
+                  DirViewCache.get(context.getSystem()),
+                  new FreeSpacePlacement());
+          return new FileBehavior(
+              context, file, truncateProtocol, fileMigrationDriver, masterEpoch);
         });
   }
 
-  private static final class Live extends DurableStateBehavior<FileCommand, FileState> {
+  private static final class FileBehavior extends DurableStateBehavior<FileCommand, FileState> {
     private final ActorContext<FileCommand> context;
     private final FileId file;
-    private final Truncation truncation;
-    private final Relocation relocation;
-    private final OpenTable table = new OpenTable();
+    private final TruncateProtocol truncateProtocol;
+    private final FileMigrationDriver fileMigrationDriver;
+    private final FileOpenCounts table = new FileOpenCounts();
     private final Deque<Step> waiting = new ArrayDeque<>();
     private boolean busy;
     private boolean unlinked;
     private boolean stopping;
-    private final Supplier<Epoch> tenure;
-    private final Epoch born;
+    private final Supplier<Epoch> masterEpoch;
+    private final Epoch startEpoch;
 
     private final SequencedSet<OperationId> counted = new LinkedHashSet<>();
     private final Duration timeout;
-    private boolean cutsAgain;
+    private boolean isRetryScheduled;
 
     /**
      * A request that involves the Volume or the OSDs.
      *
      * @param opener the open to count on success, if any
      * @param counted whether that open was counted on arrival
-     * @param finishesCut whether the step only completes a pending truncate
-     * @param asked arrival time, from {@link System#nanoTime}
+     * @param finishesTruncate whether the step only completes a pending truncate
+     * @param requestedNanos arrival time, from {@link System#nanoTime}
      */
     private record Step(
         Optional<FileCommand.Open> opener,
         boolean counted,
-        boolean finishesCut,
+        boolean finishesTruncate,
         Supplier<CompletionStage<Result<FileDescription>>> work,
         ActorRef<Result<FileDescription>> replyTo,
-        long asked) {
+        long requestedNanos) {
       Step(
-          boolean finishesCut,
+          boolean finishesTruncate,
           Supplier<CompletionStage<Result<FileDescription>>> work,
           ActorRef<Result<FileDescription>> replyTo) {
-        this(Optional.empty(), false, finishesCut, work, replyTo, System.nanoTime());
+        this(Optional.empty(), false, finishesTruncate, work, replyTo, System.nanoTime());
       }
     }
 
-    Live(
+    FileBehavior(
         ActorContext<FileCommand> context,
         FileId file,
-        Truncation truncation,
-        Relocation relocation,
-        Supplier<Epoch> tenure) {
+        TruncateProtocol truncateProtocol,
+        FileMigrationDriver fileMigrationDriver,
+        Supplier<Epoch> masterEpoch) {
       super(PersistenceId.ofUniqueId(PersistenceIds.ofFile(file)));
       this.context = context;
       this.file = file;
-      this.truncation = truncation;
-      this.relocation = relocation;
-      this.timeout = truncation.timeout();
-      this.tenure = tenure;
-      this.born = tenure.get();
+      this.truncateProtocol = truncateProtocol;
+      this.fileMigrationDriver = fileMigrationDriver;
+      this.timeout = truncateProtocol.timeout();
+      this.masterEpoch = masterEpoch;
+      this.startEpoch = masterEpoch.get();
     }
 
     @Override
@@ -160,7 +167,7 @@ public final class FileEntity {
       return new SnapshotAdapter<>() {
         @Override
         public Object toJournal(FileState state) {
-          return new Fenced(born.number(), state);
+          return new Fenced(startEpoch.number(), state);
         }
 
         @Override
@@ -190,28 +197,30 @@ public final class FileEntity {
     public CommandHandler<FileCommand, FileState> commandHandler() {
       return newCommandHandlerBuilder()
           .forAnyState()
-          .onCommand(command -> !serves(), (state, command) -> refuse(command))
+          .onCommand(command -> !isMaster(), (state, command) -> refuse(command))
           .onCommand(FileCommand.Open.class, this::open)
           .onCommand(FileCommand.Reopened.class, this::reopened)
           .onCommand(FileCommand.Close.class, this::close)
           .onCommand(
               FileCommand.Truncate.class,
-              (state, t) -> step(new Step(false, () -> truncation.begin(t), t.replyTo())))
+              (state, t) -> step(new Step(false, () -> truncateProtocol.begin(t), t.replyTo())))
           .onCommand(
               FileCommand.FinishCut.class,
-              (state, f) -> step(new Step(true, truncation::finish, f.replyTo())))
-          .onCommand(CutAgain.class, (state, c) -> cutAgain())
+              (state, f) -> step(new Step(true, truncateProtocol::finish, f.replyTo())))
+          .onCommand(RetryTruncate.class, (state, c) -> retryTruncate())
           .onCommand(
               FileCommand.SetReplicas.class,
-              (state, r) -> beside(() -> relocation.towards(r.copies()), r.replyTo()::tell))
+              (state, r) ->
+                  runSerialized(() -> fileMigrationDriver.migrateTo(r.copies()), r.replyTo()::tell))
           .onCommand(
               FileCommand.MoveFrom.class,
-              (state, m) -> beside(() -> relocation.from(m.osd()), m.replyTo()::tell))
+              (state, m) ->
+                  runSerialized(() -> fileMigrationDriver.migrateFrom(m.osd()), m.replyTo()::tell))
           .onCommand(
               FileCommand.Moved.class,
               (state, m) ->
-                  beside(
-                      () -> relocation.moved(m.from()),
+                  runSerialized(
+                      () -> fileMigrationDriver.moved(m.from()),
                       result -> context.getSelf().tell(new Relocated(result, m.replyTo()))))
           .onCommand(Relocated.class, (state, r) -> relocated(r))
           .onCommand(FileCommand.Unlinked.class, (state, u) -> unlinked(state))
@@ -222,8 +231,8 @@ public final class FileEntity {
           .build();
     }
 
-    private boolean serves() {
-      return !born.equals(Epoch.NONE) && born.equals(tenure.get());
+    private boolean isMaster() {
+      return !startEpoch.equals(Epoch.NONE) && startEpoch.equals(masterEpoch.get());
     }
 
     private Effect<FileState> refuse(FileCommand command) {
@@ -235,19 +244,19 @@ public final class FileEntity {
 
     private Effect<FileState> open(FileState state, FileCommand.Open open) {
       // Count the open before it succeeds, so that a concurrent unlink cannot delete the file.
-      boolean counted = !isFull() && counts(open);
+      boolean counted = !isFull() && countOpen(open);
       return step(
           new Step(
               Optional.of(open),
               counted,
               false,
-              truncation::describe,
+              truncateProtocol::describe,
               open.replyTo(),
               System.nanoTime()));
     }
 
     /** Counts an open once for all its attempts, and returns whether this call counted it. */
-    private boolean counts(FileCommand.Open open) {
+    private boolean countOpen(FileCommand.Open open) {
       boolean counts = open.operation().map(this::isFirst).orElse(true);
       if (counts && table.open(open.session())) {
         watch(open.session());
@@ -289,7 +298,7 @@ public final class FileEntity {
     }
 
     /** Queues work that must not overlap a truncate. The requester retries if it gets no reply. */
-    private <T> Effect<FileState> beside(
+    private <T> Effect<FileState> runSerialized(
         Supplier<CompletionStage<Result<T>>> work, Consumer<Result<T>> answer) {
       return step(
           new Step(
@@ -317,7 +326,7 @@ public final class FileEntity {
       while (step != null && isTooOld(step)) {
         step.replyTo().tell(Result.failed(Errno.EAGAIN, "file " + file + " is busy"));
         Step old = step;
-        step.opener().filter(o -> old.counted()).ifPresent(this::notOpened);
+        step.opener().filter(o -> old.counted()).ifPresent(this::undoOpen);
         step = waiting.poll();
       }
       if (step == null) {
@@ -326,7 +335,7 @@ public final class FileEntity {
       Step next = step;
       // The earlier attempt that counted this open may have failed since.
       Optional<FileCommand.Open> opener =
-          next.opener().filter(open -> next.counted() || counts(open));
+          next.opener().filter(open -> next.counted() || countOpen(open));
       busy = true;
       ActorRef<FileCommand> self = context.getSelf();
       next.work()
@@ -338,15 +347,16 @@ public final class FileEntity {
                         ? outcome
                         : Result.failed(Errno.EIO, "file " + file + ": " + failure);
                 boolean failed = result instanceof Result.Failed<FileDescription>;
-                boolean toCut =
+                boolean isTruncatePending =
                     result instanceof Result.Ok<FileDescription>(FileDescription d)
                         && d.truncatePending();
-                boolean cutIsKnown = next.finishesCut() || (!failed && !toCut);
+                boolean hasTruncateResult =
+                    next.finishesTruncate() || (!failed && !isTruncatePending);
                 self.tell(
                     new StepDone(
                         failed ? opener : Optional.empty(),
-                        toCut,
-                        cutIsKnown ? Optional.of(result) : Optional.empty()));
+                        isTruncatePending,
+                        hasTruncateResult ? Optional.of(result) : Optional.empty()));
                 // Reply last, so that the client's next request cannot receive this step's result.
                 next.replyTo().tell(result);
               });
@@ -354,29 +364,31 @@ public final class FileEntity {
 
     /** Whether the requester has already retried or failed, so that the step must not run. */
     private boolean isTooOld(Step step) {
-      return System.nanoTime() - step.asked() > timeout.toNanos();
+      return System.nanoTime() - step.requestedNanos() > timeout.toNanos();
     }
 
-    private void notOpened(FileCommand.Open open) {
+    private void undoOpen(FileCommand.Open open) {
       closed(open.session());
       open.operation().ifPresent(counted::remove);
     }
 
-    private Effect<FileState> cutAgain() {
-      cutsAgain = false;
+    private Effect<FileState> retryTruncate() {
+      isRetryScheduled = false;
       return stopping
           ? Effect().none()
-          : step(new Step(false, truncation::finishLater, context.getSystem().ignoreRef()));
+          : step(
+              new Step(
+                  false, truncateProtocol::finishInBackground, context.getSystem().ignoreRef()));
     }
 
     private Effect<FileState> stepDone(FileState state, StepDone done) {
       busy = false;
-      if (done.toCut() && !cutsAgain) {
-        cutsAgain = true;
-        context.scheduleOnce(CUT_AGAIN, context.getSelf(), new CutAgain());
+      if (done.isTruncatePending() && !isRetryScheduled) {
+        isRetryScheduled = true;
+        context.scheduleOnce(TRUNCATE_RETRY_DELAY, context.getSelf(), new RetryTruncate());
       }
-      done.notOpened().ifPresent(this::notOpened);
-      done.cut().ifPresent(this::answerThoseBehindACut);
+      done.failedOpen().ifPresent(this::undoOpen);
+      done.truncateResult().ifPresent(this::replyToTruncateWaiters);
       nextStep();
       return stopping && !busy ? stop(state) : holdersChanged(state);
     }
@@ -385,13 +397,13 @@ public final class FileEntity {
      * Answers all waiters together. Otherwise each would wait for the same OSDs in turn, and delay
      * the truncates behind it.
      */
-    private void answerThoseBehindACut(Result<FileDescription> cut) {
+    private void replyToTruncateWaiters(Result<FileDescription> truncateResult) {
       waiting.removeIf(
           step -> {
-            if (step.finishesCut()) {
-              step.replyTo().tell(cut);
+            if (step.finishesTruncate()) {
+              step.replyTo().tell(truncateResult);
             }
-            return step.finishesCut();
+            return step.finishesTruncate();
           });
     }
 
@@ -433,7 +445,7 @@ public final class FileEntity {
 
     private void release() {
       context.pipeToSelf(
-          truncation.<Done>askVolume(r -> new VolumeCommand.ReleaseOrphan(file.inode(), r)),
+          truncateProtocol.<Done>askVolume(r -> new VolumeCommand.ReleaseOrphan(file.inode(), r)),
           (result, failure) ->
               new Released(
                   failure == null ? result : Result.failed(Errno.EIO, failure.toString())));

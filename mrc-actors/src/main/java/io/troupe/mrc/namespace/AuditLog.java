@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A partition's latest audit entries, stored by sequence number in {@link Table#AUDIT} and
+ * A partition's latest audit entries, stored by sequence number in {@link NamespaceTable#AUDIT} and
  * committed with the changes that they describe. Key 0 holds the next number (i64). Values are big
  * endian, and strings and names have a length prefix (u16):
  *
@@ -25,59 +25,59 @@ import java.util.OptionalInt;
  */
 final class AuditLog {
   /** About 80 MB. */
-  static final long KEPT = 1_000_000;
+  static final long MAX_ENTRIES = 1_000_000;
 
   private static final byte FORMAT = 1;
 
   /** About a megabyte at most. */
-  private static final int PAGE = 1_000;
+  private static final int PAGE_ENTRIES = 1_000;
 
-  private static final int MOST_BYTES = 2_048;
+  private static final int MAX_ENTRY_BYTES = 2_048;
   private static final AuditEntry.Action[] ACTIONS = AuditEntry.Action.values();
 
   private AuditLog() {}
 
-  static void add(PartitionId partition, Overlay overlay, AuditEntry entry) {
+  static void add(PartitionId partition, BatchOverlay overlay, AuditEntry entry) {
     long number = next(partition, overlay);
-    overlay.put(Table.AUDIT, key(partition, number), encode(entry));
+    overlay.put(NamespaceTable.AUDIT, key(partition, number), encode(entry));
     overlay.put(
-        Table.AUDIT,
+        NamespaceTable.AUDIT,
         key(partition, 0),
         ByteBuffer.allocate(Long.BYTES).putLong(number + 1).array());
-    if (number > KEPT) {
-      overlay.delete(Table.AUDIT, key(partition, number - KEPT));
+    if (number > MAX_ENTRIES) {
+      overlay.delete(NamespaceTable.AUDIT, key(partition, number - MAX_ENTRIES));
     }
   }
 
-  static AuditPage read(PartitionId partition, Records records, long from) {
+  static AuditPage read(PartitionId partition, MetadataRecords records, long from) {
     long end = next(partition, records);
-    long first = Math.clamp(from, Math.max(1, end - KEPT), end);
+    long first = Math.clamp(from, Math.max(1, end - MAX_ENTRIES), end);
     List<AuditEntry> entries = new ArrayList<>();
     if (first < end) {
       records.scan(
-          Table.AUDIT,
+          NamespaceTable.AUDIT,
           key(partition, first),
-          key(partition, Math.min(end, first + PAGE)),
+          key(partition, Math.min(end, first + PAGE_ENTRIES)),
           (key, value) -> entries.add(decode(value)));
     }
     return new AuditPage(first, entries, end);
   }
 
-  private static long next(PartitionId partition, Records records) {
+  private static long next(PartitionId partition, MetadataRecords records) {
     return records
-        .get(Table.AUDIT, key(partition, 0))
+        .get(NamespaceTable.AUDIT, key(partition, 0))
         .map(value -> ByteBuffer.wrap(value).getLong())
         .orElse(1L);
   }
 
   private static byte[] key(PartitionId partition, long number) {
-    return new Keys(partition.volume()).numbered(partition, number);
+    return new NamespaceKeys(partition.volume()).numbered(partition, number);
   }
 
   @SuppressWarnings("EnumOrdinal") // the stored form is the ordinal
   static byte[] encode(AuditEntry e) {
     ByteBuffer out =
-        ByteBuffer.allocate(MOST_BYTES)
+        ByteBuffer.allocate(MAX_ENTRY_BYTES)
             .put(FORMAT)
             .putLong(e.at().seconds())
             .putInt(e.at().nanos());

@@ -9,7 +9,7 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Encodes the value of {@link Table#INODE}, big endian.
+ * Encodes the value of {@link NamespaceTable#INODE}, big endian.
  *
  * <pre>
  * | format (u8) | flags (u8) | mode nlink uid gid rdev (i32 each) | size (i64) | truncate epoch (i32) |
@@ -30,31 +30,33 @@ final class InodeCodec {
   private static final int PENDING = 1;
   private static final int XLOCS = 2;
   private static final int TARGET = 4;
-  private static final int CUT = 8;
-  private static final int BORN = 16;
+  private static final int TRUNCATE_SIZE = 8;
+  private static final int BTIME = 16;
   private static final int REPLICAS = 32;
-  private static final int TREES = 64;
-  private static final int KNOWN = PENDING | XLOCS | TARGET | CUT | BORN | REPLICAS | TREES;
+  private static final int SUBTREES = 64;
+  private static final int KNOWN_FLAGS =
+      PENDING | XLOCS | TARGET | TRUNCATE_SIZE | BTIME | REPLICAS | SUBTREES;
 
   private InodeCodec() {}
 
   static byte[] encode(InodeRecord r) {
     byte[] tail = r.xlocs().map(XLocCodec::encode).or(r::target).orElseGet(() -> new byte[0]);
-    boolean cutElsewhere =
-        r.pendingCut().isPresent() && r.pendingCut().getAsLong() != r.attributes().sizeBytes();
+    boolean hasTruncateSize =
+        r.pendingTruncate().isPresent()
+            && r.pendingTruncate().getAsLong() != r.attributes().sizeBytes();
     int flags =
-        (r.pendingCut().isPresent() ? PENDING : 0)
-            | (cutElsewhere ? CUT : 0)
+        (r.pendingTruncate().isPresent() ? PENDING : 0)
+            | (hasTruncateSize ? TRUNCATE_SIZE : 0)
             | (r.xlocs().isPresent() ? XLOCS : 0)
             | (r.target().isPresent() ? TARGET : 0)
-            | (r.attributes().btime().isPresent() ? BORN : 0)
+            | (r.attributes().btime().isPresent() ? BTIME : 0)
             | (r.newFileReplicas() > 0 ? REPLICAS : 0)
-            | (r.attributes().trees().isEmpty() ? 0 : TREES);
+            | (r.attributes().trees().isEmpty() ? 0 : SUBTREES);
     Attributes a = r.attributes();
     ByteBuffer out =
         ByteBuffer.allocate(
             FIXED_BYTES
-                + (cutElsewhere ? 8 : 0)
+                + (hasTruncateSize ? 8 : 0)
                 + (a.btime().isPresent() ? TIME_BYTES : 0)
                 + (r.newFileReplicas() > 0 ? 1 : 0)
                 + (a.trees().isEmpty() ? 0 : 1 + Long.BYTES * a.trees().size())
@@ -66,8 +68,8 @@ final class InodeCodec {
       put(out, t);
     }
     out.putLong(r.parent());
-    if (cutElsewhere) {
-      out.putLong(r.pendingCut().getAsLong());
+    if (hasTruncateSize) {
+      out.putLong(r.pendingTruncate().getAsLong());
     }
     a.btime().ifPresent(t -> put(out, t));
     if (r.newFileReplicas() > 0) {
@@ -87,11 +89,11 @@ final class InodeCodec {
       throw new IllegalStateException("inode " + inode + " has format " + format);
     }
     int flags = in.get();
-    if ((flags & ~KNOWN) != 0) {
+    if ((flags & ~KNOWN_FLAGS) != 0) {
       // Flags determine the layout, so ignoring one would misparse the rest.
       throw new IllegalStateException(
           "inode %d has the flags %x, of which this version knows %x"
-              .formatted(inode, flags & 0xff, KNOWN));
+              .formatted(inode, flags & 0xff, KNOWN_FLAGS));
     }
     int mode = in.getInt();
     int nlink = in.getInt();
@@ -104,15 +106,15 @@ final class InodeCodec {
         new Attributes(
             inode, mode, nlink, uid, gid, rdev, size, epoch, time(in), time(in), time(in));
     long parent = in.getLong();
-    OptionalLong pendingCut = OptionalLong.empty();
+    OptionalLong pendingTruncate = OptionalLong.empty();
     if ((flags & PENDING) != 0) {
-      pendingCut = OptionalLong.of((flags & CUT) != 0 ? in.getLong() : size);
+      pendingTruncate = OptionalLong.of((flags & TRUNCATE_SIZE) != 0 ? in.getLong() : size);
     }
-    if ((flags & BORN) != 0) {
+    if ((flags & BTIME) != 0) {
       attributes = attributes.madeAt(time(in));
     }
     int replicas = (flags & REPLICAS) != 0 ? in.get() : 0;
-    if ((flags & TREES) != 0) {
+    if ((flags & SUBTREES) != 0) {
       attributes = attributes.withTrees(Stream.generate(in::getLong).limit(in.get()).toList());
     }
     Optional<XLocSet> xlocs =
@@ -123,7 +125,7 @@ final class InodeCodec {
       in.get(t);
       target = Optional.of(t);
     }
-    return new InodeRecord(attributes, parent, pendingCut, xlocs, target, replicas);
+    return new InodeRecord(attributes, parent, pendingTruncate, xlocs, target, replicas);
   }
 
   private static void put(ByteBuffer out, FileTime t) {

@@ -4,7 +4,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.volume.AttributeRules;
+import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.PendingCut;
 import java.util.Optional;
@@ -15,7 +15,7 @@ import java.util.OptionalLong;
  *
  * @param parent the parent directory, or 0 if unknown. With several hard links it is the sum of
  *     their directories, which yields the last remaining one
- * @param pendingCut the size of a truncate that some OSDs may not have applied
+ * @param pendingTruncate the size of a truncate that some OSDs may not have applied
  * @param xlocs a regular file's data locations
  * @param target a symlink's target
  * @param newFileReplicas a directory's replica count for new files, which new subdirectories
@@ -24,7 +24,7 @@ import java.util.OptionalLong;
 record InodeRecord(
     Attributes attributes,
     long parent,
-    OptionalLong pendingCut,
+    OptionalLong pendingTruncate,
     Optional<XLocSet> xlocs,
     Optional<byte[]> target,
     int newFileReplicas) {
@@ -32,18 +32,18 @@ record InodeRecord(
   InodeRecord(
       Attributes attributes,
       long parent,
-      OptionalLong pendingCut,
+      OptionalLong pendingTruncate,
       Optional<XLocSet> xlocs,
       Optional<byte[]> target) {
-    this(attributes, parent, pendingCut, xlocs, target, 0);
+    this(attributes, parent, pendingTruncate, xlocs, target, 0);
   }
 
   InodeRecord with(Attributes a) {
-    return new InodeRecord(a, parent, pendingCut, xlocs, target, newFileReplicas);
+    return new InodeRecord(a, parent, pendingTruncate, xlocs, target, newFileReplicas);
   }
 
   InodeRecord inDirectory(long newParent) {
-    return new InodeRecord(attributes, newParent, pendingCut, xlocs, target, newFileReplicas);
+    return new InodeRecord(attributes, newParent, pendingTruncate, xlocs, target, newFileReplicas);
   }
 
   /** Updates the parent after a link was added, removed or moved; 0 stands for no directory. */
@@ -56,26 +56,26 @@ record InodeRecord(
     return isDirectory() || attributes.nlink() <= 1 ? parent : 0;
   }
 
-  InodeRecord toCut(OptionalLong sizeBytes) {
+  InodeRecord withPendingTruncate(OptionalLong sizeBytes) {
     return new InodeRecord(attributes, parent, sizeBytes, xlocs, target, newFileReplicas);
   }
 
   InodeRecord withNewFileReplicas(int replicas) {
-    return new InodeRecord(attributes, parent, pendingCut, xlocs, target, replicas);
+    return new InodeRecord(attributes, parent, pendingTruncate, xlocs, target, replicas);
   }
 
   InodeRecord locatedAt(XLocSet now) {
-    return new InodeRecord(attributes, parent, pendingCut, Optional.of(now), target);
+    return new InodeRecord(attributes, parent, pendingTruncate, Optional.of(now), target);
   }
 
   /** Returns the inode with a new ctime and an adjusted link count. */
   InodeRecord linked(int change, FileTime now) {
-    return with(AttributeRules.linked(attributes, change, now));
+    return with(AttributeUpdateRules.afterLinkChange(attributes, change, now));
   }
 
   /** Returns this directory after a change to its entries. */
   InodeRecord touched(int linkChange, FileTime now) {
-    return with(AttributeRules.touched(attributes, linkChange, now));
+    return with(AttributeUpdateRules.afterEntryChange(attributes, linkChange, now));
   }
 
   /** Returns a directory's depth: 0 for the root, 1 for its children, 2 for all others. */
@@ -91,8 +91,8 @@ record InodeRecord(
     return new FileDescription(
         attributes,
         xlocs,
-        pendingCut.isPresent()
-            ? Optional.of(new PendingCut(attributes.truncateEpoch(), pendingCut.getAsLong()))
+        pendingTruncate.isPresent()
+            ? Optional.of(new PendingCut(attributes.truncateEpoch(), pendingTruncate.getAsLong()))
             : Optional.empty(),
         newFileReplicas);
   }

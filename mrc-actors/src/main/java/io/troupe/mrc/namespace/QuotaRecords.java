@@ -16,9 +16,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Reads {@link Table#QUOTA}, which has only reservations until a volume gets its first quota. The
- * table shows each key after the partition prefix, and its value after a format byte. An amount is
- * bytes and files (i64 each).
+ * Reads {@link NamespaceTable#QUOTA}, which has only reservations until a volume gets its first
+ * quota. The table shows each key after the partition prefix, and its value after a format byte. An
+ * amount is bytes and files (i64 each).
  *
  * <pre>
  * 0                                        | the inode up to which usage is counted (i64) |
@@ -27,10 +27,10 @@ import java.util.stream.Stream;
  * 2 | inode (i64)                          | each voucher: writer, number, second, max size (i64 each) |
  * 3 | kind (u8) | id (i64) | partition u16 | lent | returned |
  * 4 | holder (i64) | number (i64)          | second (i64) | left | uid, gid, subtrees (i64 each) |
- * 5                                        | see {@link Reservations} |
+ * 5                                        | see {@link InodeReservations} |
  * 6 | inode (i64)                          | preallocated length, if beyond the size (i64) |
- * 7 | inode (i64) | subtree (i64)          | links inside (i64), see {@link BoundaryLinks} |
- * 8                                        | empty: all files have a parent, see {@link Parents} |
+ * 7 | inode (i64) | subtree (i64)          | links inside (i64), see {@link CrossSubtreeHardLinks} |
+ * 8                                        | empty: all files have a parent, see {@link MissingParentScanner} |
  * </pre>
  */
 public final class QuotaRecords {
@@ -57,7 +57,7 @@ public final class QuotaRecords {
   public record Loan(Amount lent, Amount returned) {}
 
   /** A writer's permission to extend a file to a given size. */
-  record Vouched(long writer, long number, long second, long reachBytes) {}
+  record VoucherRecord(long writer, long number, long second, long maxSizeBytes) {}
 
   /** Quota set aside for the deferred changes of a holder, granted at that second. */
   record Allowance(long holder, long number, long second, QuotaScope scope, Amount left) {
@@ -67,12 +67,12 @@ public final class QuotaRecords {
   }
 
   private final PartitionId partition;
-  private final Keys keys;
-  private final Records records;
+  private final NamespaceKeys keys;
+  private final MetadataRecords records;
 
-  QuotaRecords(PartitionId partition, Records records) {
+  QuotaRecords(PartitionId partition, MetadataRecords records) {
     this.partition = partition;
-    this.keys = new Keys(partition.volume());
+    this.keys = new NamespaceKeys(partition.volume());
     this.records = records;
   }
 
@@ -82,7 +82,7 @@ public final class QuotaRecords {
   }
 
   /** Whether the volume has ever had a quota. */
-  public boolean areKept() {
+  public boolean isEnabled() {
     return countedUpTo().isPresent();
   }
 
@@ -90,20 +90,20 @@ public final class QuotaRecords {
     return countedUpTo().equals(OptionalLong.of(ALL_COUNTED));
   }
 
-  public Balance balance(Account account) {
-    return get(balanceKey(account)).map(QuotaRecords::balance).orElse(Balance.NONE);
+  public QuotaBalance balance(Account account) {
+    return get(balanceKey(account)).map(QuotaRecords::balance).orElse(QuotaBalance.NONE);
   }
 
-  private static Balance balance(ByteBuffer in) {
+  private static QuotaBalance balance(ByteBuffer in) {
     Amount limit = amount(in);
     Amount used = amount(in);
-    long vouchedBytes = in.getLong();
+    long reservedBytes = in.getLong();
     Amount received = amount(in);
     Amount given = amount(in);
-    return new Balance(
+    return new QuotaBalance(
         limit,
         used,
-        new Amount(vouchedBytes, in.hasRemaining() ? in.getLong() : 0),
+        new Amount(reservedBytes, in.hasRemaining() ? in.getLong() : 0),
         received,
         given);
   }
@@ -114,13 +114,13 @@ public final class QuotaRecords {
         .orElse(new Loan(Amount.NONE, Amount.NONE));
   }
 
-  List<Vouched> vouchers(long inode) {
-    List<Vouched> all = new ArrayList<>();
+  List<VoucherRecord> vouchers(long inode) {
+    List<VoucherRecord> all = new ArrayList<>();
     get(vouchersKey(inode))
         .ifPresent(
             in -> {
               while (in.hasRemaining()) {
-                all.add(new Vouched(in.getLong(), in.getLong(), in.getLong(), in.getLong()));
+                all.add(new VoucherRecord(in.getLong(), in.getLong(), in.getLong(), in.getLong()));
               }
             });
     return all;
@@ -138,10 +138,10 @@ public final class QuotaRecords {
     return get(namesInsideKey(inode, tree)).map(ByteBuffer::getLong);
   }
 
-  public List<Long> vouchedFiles() {
+  public List<Long> filesWithVouchers() {
     List<Long> all = new ArrayList<>();
     records.scan(
-        Table.QUOTA,
+        NamespaceTable.QUOTA,
         prefix(VOUCHERS),
         prefix(LOAN),
         (key, value) -> all.add(ByteBuffer.wrap(key).getLong(key.length - Long.BYTES)));
@@ -159,7 +159,8 @@ public final class QuotaRecords {
 
   private List<Allowance> allowances(byte[] from, byte[] to) {
     List<Allowance> all = new ArrayList<>();
-    records.scan(Table.QUOTA, from, to, (key, value) -> all.add(allowance(key, open(value))));
+    records.scan(
+        NamespaceTable.QUOTA, from, to, (key, value) -> all.add(allowance(key, open(value))));
     return all;
   }
 
@@ -174,7 +175,7 @@ public final class QuotaRecords {
   }
 
   public Quota quota(Account account) {
-    Balance b = balance(account);
+    QuotaBalance b = balance(account);
     return new Quota(account, b.limit(), b.used());
   }
 
@@ -192,20 +193,20 @@ public final class QuotaRecords {
   }
 
   boolean isOverdrawn(Account account) {
-    Amount room = balance(account).room(partition.number() == 0);
-    return room.bytes() < 0 || room.files() < 0;
+    Amount available = balance(account).available(partition.number() == 0);
+    return available.bytes() < 0 || available.files() < 0;
   }
 
   /** Returns a page of the accounts that have a limit or any usage. */
   public List<Quota> list(Optional<Account> after) {
     List<Quota> found = new ArrayList<>();
     records.scan(
-        Table.QUOTA,
-        after.map(a -> Keys.after(balanceKey(a))).orElse(prefix(BALANCE)),
+        NamespaceTable.QUOTA,
+        after.map(a -> NamespaceKeys.after(balanceKey(a))).orElse(prefix(BALANCE)),
         prefix(VOUCHERS),
         (key, value) -> {
           ByteBuffer of = ByteBuffer.wrap(key).position(key.length - ACCOUNT_BYTES + 1);
-          Balance b = balance(open(value));
+          QuotaBalance b = balance(open(value));
           found.add(new Quota(new Account(KINDS[of.get()], of.getLong()), b.limit(), b.used()));
           return found.size() < PAGE;
         });
@@ -213,7 +214,7 @@ public final class QuotaRecords {
   }
 
   private Optional<ByteBuffer> get(byte[] key) {
-    return records.get(Table.QUOTA, key).map(QuotaRecords::open);
+    return records.get(NamespaceTable.QUOTA, key).map(QuotaRecords::open);
   }
 
   private static ByteBuffer open(byte[] value) {
@@ -230,7 +231,7 @@ public final class QuotaRecords {
   // ---- keys and encoders
 
   private byte[] prefix(byte kind) {
-    return keys.within(partition, 1).put(kind).array();
+    return keys.partitionPrefix(partition, 1).put(kind).array();
   }
 
   byte[] progressKey() {
@@ -247,18 +248,18 @@ public final class QuotaRecords {
 
   @SuppressWarnings("EnumOrdinal") // the stored form is the ordinal
   private ByteBuffer key(byte kind, Account account, int more) {
-    return keys.within(partition, ACCOUNT_BYTES + more)
+    return keys.partitionPrefix(partition, ACCOUNT_BYTES + more)
         .put(kind)
         .put((byte) account.kind().ordinal())
         .putLong(account.id());
   }
 
   byte[] preallocatedKey(long inode) {
-    return keys.within(partition, 1 + Long.BYTES).put(PREALLOCATED).putLong(inode).array();
+    return keys.partitionPrefix(partition, 1 + Long.BYTES).put(PREALLOCATED).putLong(inode).array();
   }
 
   byte[] namesInsideKey(long inode, long tree) {
-    return keys.within(partition, 1 + 2 * Long.BYTES)
+    return keys.partitionPrefix(partition, 1 + 2 * Long.BYTES)
         .put(NAMES_INSIDE)
         .putLong(inode)
         .putLong(tree)
@@ -266,11 +267,11 @@ public final class QuotaRecords {
   }
 
   byte[] vouchersKey(long inode) {
-    return keys.within(partition, 1 + Long.BYTES).put(VOUCHERS).putLong(inode).array();
+    return keys.partitionPrefix(partition, 1 + Long.BYTES).put(VOUCHERS).putLong(inode).array();
   }
 
   byte[] allowanceKey(long holder, long number) {
-    return keys.within(partition, 1 + 2 * Long.BYTES)
+    return keys.partitionPrefix(partition, 1 + 2 * Long.BYTES)
         .put(ALLOWANCE)
         .putLong(holder)
         .putLong(number)
@@ -290,30 +291,30 @@ public final class QuotaRecords {
             .toArray());
   }
 
-  static byte[] encode(Balance b) {
+  static byte[] encode(QuotaBalance b) {
     byte[] all =
         encode(
             b.limit().bytes(),
             b.limit().files(),
             b.used().bytes(),
             b.used().files(),
-            b.vouched().bytes(),
+            b.reserved().bytes(),
             b.received().bytes(),
             b.received().files(),
             b.given().bytes(),
             b.given().files(),
-            b.vouched().files());
-    return b.vouched().files() == 0 ? Arrays.copyOf(all, all.length - Long.BYTES) : all;
+            b.reserved().files());
+    return b.reserved().files() == 0 ? Arrays.copyOf(all, all.length - Long.BYTES) : all;
   }
 
   static byte[] encode(Loan l) {
     return encode(l.lent().bytes(), l.lent().files(), l.returned().bytes(), l.returned().files());
   }
 
-  static byte[] encode(List<Vouched> vouchers) {
+  static byte[] encode(List<VoucherRecord> vouchers) {
     return encode(
         vouchers.stream()
-            .flatMapToLong(v -> LongStream.of(v.writer(), v.number(), v.second(), v.reachBytes()))
+            .flatMapToLong(v -> LongStream.of(v.writer(), v.number(), v.second(), v.maxSizeBytes()))
             .toArray());
   }
 

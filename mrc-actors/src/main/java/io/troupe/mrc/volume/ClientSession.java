@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** One partition's state of a durable session; {@link Sessions} has the logic. */
+/** One partition's state of a durable session; {@link ClientSessionTable} has the logic. */
 final class ClientSession {
   /** A requested lock record. Each request after an unlock creates a new instance. */
   static final class LockRecord {
@@ -24,7 +24,7 @@ final class ClientSession {
   final Optional<NodeProcess> host;
 
   /** Open files that have no record yet, with the time of their open, oldest first. */
-  final SequencedMap<Long, Long> young = new LinkedHashMap<>();
+  final SequencedMap<Long, Long> unrecordedOpens = new LinkedHashMap<>();
 
   /** Files that are to have a record. */
   final Set<Long> recorded = new HashSet<>();
@@ -59,14 +59,14 @@ final class ClientSession {
   }
 
   void record(long inode) {
-    young.remove(inode);
+    unrecordedOpens.remove(inode);
     if (recorded.add(inode)) {
       dirty.add(inode);
     }
   }
 
   void unrecord(long inode) {
-    young.remove(inode);
+    unrecordedOpens.remove(inode);
     locked.remove(inode);
     if (recorded.remove(inode)) {
       dirty.add(inode);
@@ -83,6 +83,9 @@ final class ClientSession {
   }
 
   boolean isEmpty() {
-    return young.isEmpty() && recorded.isEmpty() && dirty.isEmpty() && writesInFlight == 0;
+    return unrecordedOpens.isEmpty()
+        && recorded.isEmpty()
+        && dirty.isEmpty()
+        && writesInFlight == 0;
   }
 }

@@ -7,11 +7,11 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Lent;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.OperationId;
-import io.troupe.mrc.delegation.Author;
-import io.troupe.mrc.delegation.Grants;
-import io.troupe.mrc.namespace.Lack;
-import io.troupe.mrc.namespace.NamespaceChange;
-import io.troupe.mrc.namespace.Replay;
+import io.troupe.mrc.delegation.ChangeAuthor;
+import io.troupe.mrc.delegation.DelegationTable;
+import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.QuotaShortfall;
+import io.troupe.mrc.namespace.ReplyCacheCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -32,52 +32,52 @@ import java.util.function.ToLongFunction;
  */
 final class QueuedChange<T> {
   /** The delay between requests for quota that is tied up in vouchers or allowances. */
-  static final Duration ROOM_PAUSE = Duration.ofMillis(100);
+  static final Duration QUOTA_RETRY_DELAY = Duration.ofMillis(100);
 
   /** Mounts return what they have not used within two seconds, if their timers are punctual. */
   private static final long MAX_PAUSED_MILLIS = 4_000;
 
   /** The request of a client that may retry. */
-  private record Asked<T>(Attempt attempt, Replay<T> replay) {
-    Asked<T> joinedBy(Asked<T> other) {
-      return new Asked<>(attempt.joinedBy(other.attempt), replay);
+  private record RetryableRequest<T>(Attempt attempt, ReplyCacheCodec<T> replyCacheCodec) {
+    RetryableRequest<T> joinedBy(RetryableRequest<T> other) {
+      return new RetryableRequest<>(attempt.joinedBy(other.attempt), replyCacheCodec);
     }
   }
 
-  private final Function<NamespaceChange, Result<T>> change;
-  private BiFunction<NamespaceChange, Supplier<Result<T>>, Result<T>> frame =
+  private final Function<NamespaceWriter, Result<T>> change;
+  private BiFunction<NamespaceWriter, Supplier<Result<T>>, Result<T>> wrapper =
       (n, inner) -> inner.get();
   private final boolean reclaims;
   private boolean syncs;
-  private Optional<Asked<T>> asked = Optional.empty();
-  private Instant askedAt = Instant.MAX;
-  private Author author = Author.NOBODY;
-  private Function<T, List<Long>> alone = value -> List.of();
+  private Optional<RetryableRequest<T>> request = Optional.empty();
+  private Instant requestedAt = Instant.MAX;
+  private ChangeAuthor author = ChangeAuthor.ANONYMOUS;
+  private Function<T, List<Long>> exclusiveInodes = value -> List.of();
 
   /** False for the Volume's internal changes, which do not wait for holders' buffered changes. */
-  private boolean yields;
+  private boolean waitsForHolders;
 
   /** The results of quota requests that were not fully granted. */
-  private Map<Account, Lent.Verdict> verdicts = Map.of();
+  private Map<Account, Lent.Verdict> quotaResults = Map.of();
 
   private boolean waitsForVouchers;
   private long pausedMillis;
 
   /** Each callback runs immediately, and sends its replies through the executor. */
-  private final List<BiConsumer<Result<T>, Executor>> answers = new ArrayList<>(1);
+  private final List<BiConsumer<Result<T>, Executor>> callbacks = new ArrayList<>(1);
 
   private QueuedChange(
-      Function<NamespaceChange, Result<T>> change,
+      Function<NamespaceWriter, Result<T>> change,
       BiConsumer<Result<T>, Executor> answer,
       boolean reclaims) {
     this.change = change;
     this.reclaims = reclaims;
-    answers.add(answer);
+    callbacks.add(answer);
   }
 
   /** Creates a change that needs disk space. */
   static <T> QueuedChange<T> growing(
-      Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
+      Function<NamespaceWriter, Result<T>> change, Consumer<Result<T>> answer) {
     return new QueuedChange<>(change, afterRecalls(answer), false);
   }
 
@@ -86,13 +86,13 @@ final class QueuedChange<T> {
    * the reply still waits for recalls.
    */
   static <T> QueuedChange<T> opening(
-      Function<NamespaceChange, Result<T>> change, BiConsumer<Result<T>, Executor> answer) {
+      Function<NamespaceWriter, Result<T>> change, BiConsumer<Result<T>, Executor> answer) {
     return new QueuedChange<>(change, answer, false);
   }
 
   /** Like {@link #opening}, but accepted on a full disk. */
   static <T> QueuedChange<T> reclaimingAndOpening(
-      Function<NamespaceChange, Result<T>> change, BiConsumer<Result<T>, Executor> answer) {
+      Function<NamespaceWriter, Result<T>> change, BiConsumer<Result<T>, Executor> answer) {
     return new QueuedChange<>(change, answer, true);
   }
 
@@ -102,51 +102,51 @@ final class QueuedChange<T> {
 
   /** Creates a change that frees space, and is therefore accepted on a full disk. */
   static <T> QueuedChange<T> reclaiming(
-      Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
+      Function<NamespaceWriter, Result<T>> change, Consumer<Result<T>> answer) {
     return new QueuedChange<>(change, afterRecalls(answer), true);
   }
 
   /** Makes the change take effect once across the client's retries. */
-  QueuedChange<T> once(Attempt attempt, Replay<T> replay) {
-    asked = Optional.of(new Asked<>(attempt, replay));
-    return by(Author.of(attempt));
+  QueuedChange<T> once(Attempt attempt, ReplyCacheCodec<T> replyCacheCodec) {
+    request = Optional.of(new RetryableRequest<>(attempt, replyCacheCodec));
+    return by(ChangeAuthor.of(attempt));
   }
 
-  QueuedChange<T> by(Author who) {
+  QueuedChange<T> by(ChangeAuthor who) {
     author = who;
-    yields = true;
+    waitsForHolders = true;
     return this;
   }
 
   /** Adds code that runs before or after the change. */
-  QueuedChange<T> around(BiFunction<NamespaceChange, Supplier<Result<T>>, Result<T>> frame) {
-    this.frame = frame;
+  QueuedChange<T> wrappedBy(BiFunction<NamespaceWriter, Supplier<Result<T>>, Result<T>> wrapper) {
+    this.wrapper = wrapper;
     return this;
   }
 
   /** Makes the change fail with EBUSY if the missing quota is tied up in vouchers. */
-  QueuedChange<T> patient() {
+  QueuedChange<T> waitingForVouchers() {
     waitsForVouchers = true;
     return this;
   }
 
   /** Applies the change even if other clients hold its inodes exclusively. */
-  QueuedChange<T> regardless() {
-    yields = false;
+  QueuedChange<T> ignoringExclusiveHolders() {
+    waitsForHolders = false;
     return this;
   }
 
   /** Grants the author exclusive delegations of some changed inodes. */
-  QueuedChange<T> leaving(Function<T, List<Long>> inodes) {
-    alone = inodes;
+  QueuedChange<T> grantingExclusive(Function<T, List<Long>> inodes) {
+    exclusiveInodes = inodes;
     return this;
   }
 
   /** Grants the author an exclusive delegation of the file that it writes, if requested. */
   QueuedChange<T> writing(ToLongFunction<T> file) {
-    return leaving(
+    return grantingExclusive(
         value ->
-            asked.filter(a -> a.attempt().alone()).isPresent()
+            request.filter(a -> a.attempt().alone()).isPresent()
                 ? List.of(file.applyAsLong(value))
                 : List.of());
   }
@@ -156,7 +156,7 @@ final class QueuedChange<T> {
    * recalls.
    */
   QueuedChange<T> whenEnded(Runnable action) {
-    answers.addFirst((result, recalled) -> action.run());
+    callbacks.addFirst((result, recalled) -> action.run());
     return this;
   }
 
@@ -175,8 +175,8 @@ final class QueuedChange<T> {
    * Creates a synced step of a transaction. EAGAIN means that its outcome is unknown, and any other
    * failure that it was not applied.
    */
-  static <T> QueuedChange<T> certain(
-      Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
+  static <T> QueuedChange<T> transactional(
+      Function<NamespaceWriter, Result<T>> change, Consumer<Result<T>> answer) {
     List<Result<T>> applied = new ArrayList<>(1);
     return QueuedChange.<T>reclaiming(
             n -> {
@@ -185,11 +185,11 @@ final class QueuedChange<T> {
               applied.add(result);
               return result;
             },
-            result -> answer.accept(certain(result, applied)))
+            result -> answer.accept(transactional(result, applied)))
         .synced();
   }
 
-  private static <T> Result<T> certain(Result<T> result, List<Result<T>> applied) {
+  private static <T> Result<T> transactional(Result<T> result, List<Result<T>> applied) {
     if (result instanceof Result.Ok<T> || applied.isEmpty()) {
       return result;
     }
@@ -208,102 +208,105 @@ final class QueuedChange<T> {
   }
 
   /** Records the time of the latest request or retry. */
-  void askedAt(Instant now) {
-    askedAt = now;
+  void requestedAt(Instant now) {
+    requestedAt = now;
   }
 
   /**
    * Whether the client has stopped retrying and seen a failure, so that the change must not run.
    */
-  boolean isGivenUp(Instant now) {
-    return asked.isPresent()
-        && (askedAt.isBefore(now.minus(Early.KEPT)) || asked.get().attempt().isOver(now));
+  boolean isExpired(Instant now) {
+    return request.isPresent()
+        && (requestedAt.isBefore(now.minus(StartupRequestStash.MAX_WAIT))
+            || request.get().attempt().isOver(now));
   }
 
   /** Returns the operation id; empty if the change is never retried. */
   Optional<OperationId> id() {
-    return asked.map(a -> a.attempt().operation());
+    return request.map(a -> a.attempt().operation());
   }
 
   /** Merges another attempt of the same change, which receives this one's result. */
   @SuppressWarnings("unchecked") // attempts of one change have the same result type
   void join(QueuedChange<?> attempt) {
     QueuedChange<T> same = (QueuedChange<T>) attempt;
-    answers.addAll(same.answers);
+    callbacks.addAll(same.callbacks);
     syncs |= same.syncs;
-    asked = asked.flatMap(mine -> same.asked.map(mine::joinedBy));
+    request = request.flatMap(mine -> same.request.map(mine::joinedBy));
   }
 
   /**
    * Applies the change to the batch's overlay.
    *
-   * @param room whether changes that need space are accepted
+   * @param diskSpace whether changes that need space are accepted
    * @param guarded runs a reply that may read records
-   * @param again runs when a blocked change may be retried
+   * @param retry runs when a blocked change may be retried
    * @return the action that replies; empty if the change waits for a holder's flush or for quota,
    *     in which case the overlay must be discarded
    */
   Optional<Runnable> apply(
-      NamespaceChange namespace,
-      Room room,
-      Grants grants,
-      Batches.Lender lender,
+      NamespaceWriter namespace,
+      DiskSpaceStatus diskSpace,
+      DelegationTable delegations,
+      ChangeBatcher.QuotaSource quotaSource,
       Consumer<Runnable> guarded,
-      Runnable again) {
-    Function<NamespaceChange, Result<T>> possible =
-        room == Room.THERE || reclaims
-            ? n -> frame.apply(n, () -> change.apply(n))
-            : n -> room.refusal();
+      Runnable retry) {
+    Function<NamespaceWriter, Result<T>> possible =
+        diskSpace == DiskSpaceStatus.THERE || reclaims
+            ? n -> wrapper.apply(n, () -> change.apply(n))
+            : n -> diskSpace.refusal();
     namespace.accounts().refuseWith(this::refusal);
     // An earlier attempt may have succeeded before the disk became full.
     Result<T> result =
-        asked.isPresent()
-            ? namespace.once(asked.get().attempt(), asked.get().replay(), possible)
+        request.isPresent()
+            ? namespace.applyOnce(
+                request.get().attempt(), request.get().replyCacheCodec(), possible)
             : possible.apply(namespace);
-    List<Long> subjects = namespace.ended();
-    List<Long> looks = namespace.takeLooks();
-    Optional<Lack> lack = namespace.accounts().takeLack();
+    List<Long> changedKeys = namespace.endOperation();
+    List<Long> readInodes = namespace.takeReadInodes();
+    Optional<QuotaShortfall> shortfall = namespace.accounts().takeShortfall();
     List<Account> overdrawn = namespace.accounts().takeOverdrawn();
-    if (yields && grants.holdsBack(author, looks, again)) {
+    if (waitsForHolders && delegations.blocks(author, readInodes, retry)) {
       return Optional.empty();
     }
-    if (lack.isPresent() && !verdicts.containsKey(lack.get().account())) {
-      lender.find(
-          lack.get(),
+    if (shortfall.isPresent() && !quotaResults.containsKey(shortfall.get().account())) {
+      quotaSource.find(
+          shortfall.get(),
           verdict -> {
             if (verdict == Lent.Verdict.NOT_YET
                 && !waitsForVouchers
                 && pausedMillis < MAX_PAUSED_MILLIS) {
-              lender.pause(
+              quotaSource.pause(
                   millis -> {
                     pausedMillis += millis;
-                    again.run();
+                    retry.run();
                   });
               return;
             }
             if (verdict != Lent.Verdict.GIVEN) {
-              verdicts = new HashMap<>(verdicts);
-              verdicts.put(lack.get().account(), verdict);
+              quotaResults = new HashMap<>(quotaResults);
+              quotaResults.put(shortfall.get().account(), verdict);
             }
-            again.run();
+            retry.run();
           });
       return Optional.empty();
     }
-    grants.changing(subjects);
+    delegations.changing(changedKeys);
     return Optional.of(
         () -> {
-          overdrawn.forEach(lender::settle);
+          overdrawn.forEach(quotaSource::settle);
           Executor recalled =
               isInterim(result)
                   ? Runnable::run
-                  : grants.changed(author, subjects, alone(result), result instanceof Result.Ok<T>);
+                  : delegations.changed(
+                      author, changedKeys, exclusiveInodes(result), result instanceof Result.Ok<T>);
           answer(result, answer -> recalled.execute(() -> guarded.accept(answer)));
         });
   }
 
   /** A shortfall is final only once all partitions have reported that they have no quota left. */
   private Errno refusal(Account account) {
-    return switch (verdicts.getOrDefault(account, Lent.Verdict.UNKNOWN)) {
+    return switch (quotaResults.getOrDefault(account, Lent.Verdict.UNKNOWN)) {
       case UNKNOWN, GIVEN -> Errno.EAGAIN;
       case NOT_YET -> waitsForVouchers ? Errno.EBUSY : Errno.EDQUOT;
       case REFUSED -> Errno.EDQUOT;
@@ -311,11 +314,11 @@ final class QueuedChange<T> {
   }
 
   private static boolean isInterim(Result<?> result) {
-    return result instanceof Result.Failed<?> f && NamespaceChange.isInterim(f.errno());
+    return result instanceof Result.Failed<?> f && NamespaceWriter.isInterim(f.errno());
   }
 
-  private List<Long> alone(Result<T> result) {
-    return result instanceof Result.Ok<T>(T value) ? alone.apply(value) : List.of();
+  private List<Long> exclusiveInodes(Result<T> result) {
+    return result instanceof Result.Ok<T>(T value) ? exclusiveInodes.apply(value) : List.of();
   }
 
   void fail(Errno errno, String detail) {
@@ -323,6 +326,6 @@ final class QueuedChange<T> {
   }
 
   private void answer(Result<T> result, Executor recalled) {
-    answers.forEach(a -> a.accept(result, recalled));
+    callbacks.forEach(a -> a.accept(result, recalled));
   }
 }

@@ -9,17 +9,17 @@ import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseReply;
-import io.troupe.actors.metrics.ClientActivity;
+import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.ProposalException;
-import io.troupe.mrc.namespace.Namespace;
+import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.PlacementPolicy;
+import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.Registry;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
@@ -38,8 +38,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * The Volume entity: the actor of a {@link ServedPartition}. It serves for as long as it has its
- * partition's {@link Tenure}, whose epoch every event carries, and replaces a failed committer.
+ * The Volume entity: the actor of a {@link PartitionServer}. It serves for as long as it has its
+ * partition's {@link PartitionLeadership}, whose epoch every event carries, and replaces a failed
+ * committer.
  */
 public final class VolumeEntity {
   /**
@@ -47,29 +48,29 @@ public final class VolumeEntity {
    * refuses writes that were still in flight. A lease epoch would not do, since it may equal a log
    * epoch.
    */
-  public static final Epoch WITHOUT_LOG = new Epoch(1);
+  public static final Epoch UNREPLICATED_EPOCH = new Epoch(1);
 
-  private static final Duration FORGET_INTERVAL = Duration.ofHours(6);
+  private static final Duration OUTCOME_SWEEP_INTERVAL = Duration.ofHours(6);
 
   /** A transaction takes a few milliseconds unless a node has failed. */
-  private static final Duration LOOK_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration TRANSACTION_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private static final int MAX_STASHED = 10_000;
 
   /** A command that runs without waiting for recovery. */
-  interface Upkeep extends VolumeCommand.Local {}
+  interface ControlCommand extends VolumeCommand.Local {}
 
   /** Tells the entity to stop. */
-  public record Stop() implements Upkeep {}
+  public record Stop() implements ControlCommand {}
 
   /**
    * Wakes the entity when it may serve, so that background work resumes without a client request.
    */
-  public record Begin() implements Upkeep {}
+  public record Begin() implements ControlCommand {}
 
-  private record Leased(LeaseReply reply) implements Upkeep {}
+  private record LeaseReplied(LeaseReply reply) implements ControlCommand {}
 
-  private record Renew() implements Upkeep {}
+  private record Renew() implements ControlCommand {}
 
   /** From the reaper: all OSDs have deleted the file's objects. */
   record Reaped(long inode) implements VolumeCommand.Local {}
@@ -81,30 +82,30 @@ public final class VolumeEntity {
    * From the reaper: an orphan still exists. Only the Volume notifies the File entity, so that the
    * message follows any opens that the Volume forwards.
    */
-  record Nameless(long inode) implements VolumeCommand.Local {}
+  record RecheckOrphan(long inode) implements VolumeCommand.Local {}
 
   /** Starts the deletion of old stored outcomes. */
-  private record ForgetOutcomes() implements VolumeCommand.Local {}
+  private record ExpireOutcomes() implements VolumeCommand.Local {}
 
   /** The grace period for reporting open files has ended. */
   private record GraceOver() implements VolumeCommand.Local {}
 
   /** Resumes stalled transactions. */
-  private record Look() implements VolumeCommand.Local {}
+  private record CheckTransactions() implements VolumeCommand.Local {}
 
   private final ActorContext<VolumeCommand> context;
   private final PartitionId partition;
-  private final VolumeSettings settings;
-  private final ActorRef<Reaper.Command> reaper;
-  private final ServedPartition served;
-  private final Journal journal;
-  private final Batches batches;
-  private final Destruction destruction;
-  private final Forgetting forgetting;
+  private final MrcSettings settings;
+  private final ActorRef<DeletedFileReaper.Command> reaper;
+  private final PartitionServer server;
+  private final CommitterSupervisor committerSupervisor;
+  private final ChangeBatcher changeBatcher;
+  private final PartitionPurger partitionPurger;
+  private final ReplyCacheSweeper replyCacheSweeper;
 
-  private final boolean hasNeighbours;
+  private final boolean hasOtherPartitions;
 
-  private final Tenure tenure;
+  private final PartitionLeadership leadership;
 
   /** The epoch in which the entity began to serve. */
   private final Epoch epoch;
@@ -114,49 +115,52 @@ public final class VolumeEntity {
   private VolumeEntity(
       ActorContext<VolumeCommand> context,
       PartitionId partition,
-      VolumeSettings settings,
+      MrcSettings settings,
       Entities entities,
       Store store,
       PlacementPolicy policy,
       DirectoryPlacement directories,
-      Tenure tenure,
+      PartitionLeadership leadership,
       Clock clock) {
     this.context = context;
     this.partition = partition;
     this.settings = settings;
-    this.tenure = tenure;
-    this.epoch = tenure.epoch();
-    this.hasNeighbours = !directories.equals(DirectoryPlacement.WITH_PARENT);
-    StoreRecords records = new StoreRecords(store, partition);
+    this.leadership = leadership;
+    this.epoch = leadership.epoch();
+    this.hasOtherPartitions = !directories.equals(DirectoryPlacement.WITH_PARENT);
+    LsmMetadataRecords records = new LsmMetadataRecords(store, partition);
     this.reaper =
         context.spawn(
-            Reaper.create(
+            DeletedFileReaper.create(
                 partition,
-                new Namespace(partition, records),
+                new NamespaceReader(partition, records),
                 context.getSelf(),
                 entities,
                 settings),
             "reaper",
             Props.empty().withDispatcherSameAsParent());
-    this.journal =
-        new Journal(context, partition, () -> tenure.room(store.hasRoom()), records, reaper);
-    Surroundings around =
-        new NodeSurroundings(context, partition, entities, settings.requestTimeout());
-    this.served =
-        new ServedPartition(
+    this.committerSupervisor =
+        new CommitterSupervisor(
+            context, partition, () -> leadership.diskSpace(store.hasRoom()), records, reaper);
+    PartitionContext partitionContext =
+        new ActorPartitionContext(context, partition, entities, settings.requestTimeout());
+    this.server =
+        new PartitionServer(
             partition,
             settings,
             records,
-            new Placing(partition, records, Registry.get(context.getSystem()), policy),
+            new RegistryFilePlacement(
+                partition, records, DirViewCache.get(context.getSystem()), policy),
             directories,
-            tenure,
+            leadership,
             clock,
-            new Incarnation(epoch, around.random()),
-            around,
-            journal);
-    this.batches = served.batches();
-    this.destruction = new Destruction(served.namespace(), served::change, around, reaper);
-    this.forgetting = new Forgetting(served::change, around, clock);
+            new Incarnation(epoch, partitionContext.random()),
+            partitionContext,
+            committerSupervisor);
+    this.changeBatcher = server.batches();
+    this.partitionPurger =
+        new PartitionPurger(server.namespace(), server::change, partitionContext, reaper);
+    this.replyCacheSweeper = new ReplyCacheSweeper(server::change, partitionContext, clock);
   }
 
   /**
@@ -165,17 +169,17 @@ public final class VolumeEntity {
    * @param directories chooses the partition of a new directory; {@link
    *     DirectoryPlacement#WITH_PARENT} if there is only one
    * @param group present if the partition is replicated
-   * @param alone otherwise, whether this node may still serve it without a log
+   * @param isUnreplicated otherwise, whether this node may still serve it without a log
    */
   public static Behavior<VolumeCommand> create(
       PartitionId partition,
-      VolumeSettings settings,
+      MrcSettings settings,
       Entities entities,
       Store store,
       PlacementPolicy policy,
       DirectoryPlacement directories,
-      Optional<GroupTenure> group,
-      BooleanSupplier alone,
+      Optional<ReplicatedPartitionLeadership> group,
+      BooleanSupplier isUnreplicated,
       Clock clock) {
     return Behaviors.withStash(
         MAX_STASHED,
@@ -186,15 +190,15 @@ public final class VolumeEntity {
                         timers -> {
                           context.setLoggerName(VolumeEntity.class);
                           ActorRef<LeaseReply> replies =
-                              context.messageAdapter(LeaseReply.class, Leased::new);
-                          Tenure tenure =
+                              context.messageAdapter(LeaseReply.class, LeaseReplied::new);
+                          PartitionLeadership leadership =
                               group.isPresent()
                                   ? group.get()
-                                  : new SoleTenure(
+                                  : new UnreplicatedPartitionLeadership(
                                       partition,
                                       clock,
                                       () -> acquire(partition, settings, entities, replies),
-                                      alone);
+                                      isUnreplicated);
                           Supplier<VolumeEntity> entity =
                               () ->
                                   new VolumeEntity(
@@ -205,19 +209,23 @@ public final class VolumeEntity {
                                       store,
                                       policy,
                                       directories,
-                                      tenure,
+                                      leadership,
                                       clock);
-                          tenure.claim();
+                          leadership.requestLease();
                           timers.startTimerWithFixedDelay(
                               new Renew(), settings.leaseDuration().dividedBy(3));
                           return waiting(
-                              partition, tenure, entity, new Early(stash, clock), timers);
+                              partition,
+                              leadership,
+                              entity,
+                              new StartupRequestStash(stash, clock),
+                              timers);
                         })));
   }
 
   private static void acquire(
       PartitionId partition,
-      VolumeSettings settings,
+      MrcSettings settings,
       Entities entities,
       ActorRef<LeaseReply> replies) {
     CellId cell = CellId.ofPartition(partition);
@@ -227,33 +235,33 @@ public final class VolumeEntity {
   /** Waits for leadership. Nothing starts before that, since the records may be stale. */
   private static Behavior<VolumeCommand> waiting(
       PartitionId partition,
-      Tenure tenure,
+      PartitionLeadership leadership,
       Supplier<VolumeEntity> entity,
-      Early early,
+      StartupRequestStash startupRequestStash,
       TimerScheduler<VolumeCommand> timers) {
     return Behaviors.receiveMessage(
         command -> {
           switch (command) {
-            case Leased leased -> tenure.leased(leased.reply());
+            case LeaseReplied leaseReplied -> leadership.onLeaseReply(leaseReplied.reply());
             case Renew r -> {
-              tenure.claim();
-              early.dropOld();
+              leadership.requestLease();
+              startupRequestStash.dropExpired();
             }
             case Stop s -> {
               return Behaviors.stopped();
             }
             case Begin b -> {}
             default -> {
-              if (!tenure.keepsEarly() && tenure.epoch().equals(Epoch.NONE)) {
+              if (!leadership.stashesEarlyRequests() && leadership.epoch().equals(Epoch.NONE)) {
                 refuse(partition, command);
               } else {
-                early.add(command);
+                startupRequestStash.add(command);
               }
             }
           }
-          return tenure.epoch().equals(Epoch.NONE)
+          return leadership.epoch().equals(Epoch.NONE)
               ? Behaviors.same()
-              : early.replay(entity.get().begin(timers));
+              : startupRequestStash.replay(entity.get().begin(timers));
         });
   }
 
@@ -261,13 +269,14 @@ public final class VolumeEntity {
 
   private Behavior<VolumeCommand> begin(TimerScheduler<VolumeCommand> timers) {
     context.getLog().info("partition={} epoch={} event=serving", partition, epoch.number());
-    followDirectory();
-    reaper.tell(new Reaper.Begin());
-    timers.startTimerWithFixedDelay(new ForgetOutcomes(), Duration.ZERO, FORGET_INTERVAL);
-    if (hasNeighbours) {
-      timers.startTimerWithFixedDelay(new Look(), Duration.ZERO, LOOK_INTERVAL);
+    applyDirView();
+    reaper.tell(new DeletedFileReaper.Begin());
+    timers.startTimerWithFixedDelay(new ExpireOutcomes(), Duration.ZERO, OUTCOME_SWEEP_INTERVAL);
+    if (hasOtherPartitions) {
+      timers.startTimerWithFixedDelay(
+          new CheckTransactions(), Duration.ZERO, TRANSACTION_CHECK_INTERVAL);
     }
-    if (served.namespace().isInitialized()) {
+    if (server.namespace().isInitialized()) {
       timers.startSingleTimer(new GraceOver(), settings.reopenGrace());
     } else {
       graceOver(); // A new volume has no open files.
@@ -284,11 +293,11 @@ public final class VolumeEntity {
   /**
    * Stops, because another node may have served, so in-memory state and later replies are invalid.
    */
-  private Behavior<VolumeCommand> ended() {
+  private Behavior<VolumeCommand> leadershipLost() {
     context.getLog().info("partition={} epoch={} event=ended", partition, epoch.number());
     String why = "partition " + partition + " is changing its master";
-    batches.giveUp(why);
-    destruction.answer(Result.failed(Errno.EAGAIN, why));
+    changeBatcher.shutDown(why);
+    partitionPurger.replyToAll(Result.failed(Errno.EAGAIN, why));
     return Behaviors.stopped();
   }
 
@@ -303,59 +312,62 @@ public final class VolumeEntity {
   }
 
   private Behavior<VolumeCommand> receive(VolumeCommand command) {
-    if (!tenure.continues(epoch)) {
+    if (!leadership.isStillValid(epoch)) {
       refuse(partition, command);
-      return ended();
+      return leadershipLost();
     }
     switch (command) {
-      case Upkeep u -> carryOut(u);
-      case VolumeCommand.Destroy c when !tenure.mayRead() -> refuse(partition, c);
+      case ControlCommand u -> handleLocal(u);
+      case VolumeCommand.Destroy c when !leadership.mayRead() -> refuse(partition, c);
       case VolumeCommand.Destroy c ->
-          batches.whenCertain(
-              () -> destruction.begin(c.replyTo()),
+          changeBatcher.whenRecovered(
+              () -> partitionPurger.begin(c.replyTo()),
               Optional.of(why -> c.refuse(Errno.EAGAIN, why)));
-      case VolumeCommand.Asked asked -> served.ask(asked);
+      case VolumeCommand.Asked asked -> server.handle(asked);
       case VolumeCommand.Local local ->
-          batches.whenCertain(() -> carryOut(local), Optional.empty());
+          changeBatcher.whenRecovered(() -> handleLocal(local), Optional.empty());
     }
     return stopping ? stop() : Behaviors.same();
   }
 
-  private void carryOut(VolumeCommand.Local command) {
+  private void handleLocal(VolumeCommand.Local command) {
     switch (command) {
-      case NodeSurroundings.Errand e -> e.action().run();
-      case Look l -> served.unasked(served::look);
-      case NodeSurroundings.SessionGone s ->
-          served.unasked(() -> served.opens().forget(s.session()));
+      case ActorPartitionContext.ScheduledAction e -> e.action().run();
+      case CheckTransactions l -> server.runGuarded(server::tick);
+      case ActorPartitionContext.SessionGone s ->
+          server.runGuarded(() -> server.opens().forget(s.session()));
       case GraceOver g -> graceOver();
-      case Reaped r -> served.reaped(r.inode());
-      case Nameless n -> served.unasked(() -> served.opens().nameless(n.inode()));
+      case Reaped r -> server.reaped(r.inode());
+      case RecheckOrphan n -> server.runGuarded(() -> server.opens().recheckOrphan(n.inode()));
       case SyncForReaper s ->
-          served.change(
+          server.change(
               QueuedChange.sync(
-                  result -> reaper.tell(new Reaper.Synced(result instanceof Result.Ok<Done>))));
-      case ForgetOutcomes f -> forgetting.begin();
-      case Leased l -> tenure.leased(l.reply());
+                  result ->
+                      reaper.tell(
+                          new DeletedFileReaper.Synced(result instanceof Result.Ok<Done>))));
+      case ExpireOutcomes f -> replyCacheSweeper.begin();
+      case LeaseReplied l -> leadership.onLeaseReply(l.reply());
       case Renew r -> {
-        tenure.claim();
-        followDirectory();
+        leadership.requestLease();
+        applyDirView();
         reportSessions(
-            Stream.concat(served.opens().openers().stream(), served.grants().sessions()));
+            Stream.concat(server.opens().openers().stream(), server.delegations().sessions()));
       }
       case Begin b -> {}
-      case Journal.Told(Committer.Committed c) -> batches.committed();
-      case Journal.Told(Committer.Recovered(long highest)) -> {
-        journal.recovered();
-        batches.recovered(highest);
+      case CommitterSupervisor.CommitterMessage(MetadataBatchCommitter.Committed c) ->
+          changeBatcher.committed();
+      case CommitterSupervisor.CommitterMessage(MetadataBatchCommitter.Recovered(long highest)) -> {
+        committerSupervisor.recovered();
+        changeBatcher.recovered(highest);
       }
-      case Journal.Begin b -> journal.begin();
+      case CommitterSupervisor.RestartCommitter b -> committerSupervisor.restart();
       case Stop s -> stopping = true;
       default -> context.getLog().warn("event=unknown message={}", command);
     }
   }
 
   private void reportSessions(Stream<ActorRef<SessionEvent>> sessions) {
-    ClientActivity.of(context.getSystem())
+    ClientOperationMetrics.of(context.getSystem())
         .ifPresent(a -> a.reportSessions(partition, sessions.collect(Collectors.toSet())));
   }
 
@@ -364,44 +376,44 @@ public final class VolumeEntity {
     return Behaviors.same();
   }
 
-  private void followDirectory() {
-    DirectoryView view = Registry.get(context.getSystem()).view();
-    view.volume(partition.volume()).ifPresent(v -> served.goBy(v.policy(), view.protocol()));
+  private void applyDirView() {
+    DirectoryView view = DirViewCache.get(context.getSystem()).view();
+    view.volume(partition.volume()).ifPresent(v -> server.applyPolicy(v.policy(), view.protocol()));
   }
 
   /** Stops once no request is pending. Clients report their open files to the next Volume. */
   private Behavior<VolumeCommand> stop() {
-    return batches.isIdle() ? Behaviors.stopped() : Behaviors.same();
+    return changeBatcher.isIdle() ? Behaviors.stopped() : Behaviors.same();
   }
 
   private void graceOver() {
-    reaper.tell(new Reaper.OpensKnown());
-    served.opens().graceOver();
+    reaper.tell(new DeletedFileReaper.OpensKnown());
+    server.opens().graceOver();
   }
 
   private Behavior<VolumeCommand> committerEnded(Terminated committer) {
     Optional<Throwable> cause =
         committer instanceof ChildFailed failed
-            ? Optional.of(root(failed.cause()))
+            ? Optional.of(rootCause(failed.cause()))
             : Optional.empty();
     if (cause.filter(VolumeEntity::isRefusal).isPresent()) {
       // For example, the disks filled up after the batch was built. It was definitely not written.
-      batches.refused(cause.get().toString());
-    } else if (tenure.survivesFailure()) {
+      changeBatcher.refused(cause.get().toString());
+    } else if (leadership.survivesFailure()) {
       cause.ifPresent(
           c ->
               context
                   .getLog()
                   .error("partition={} event=not-committed cause=\"{}\"", partition, c.toString()));
-      batches.failed();
+      changeBatcher.failed();
     } else {
-      return ended();
+      return leadershipLost();
     }
-    journal.ended();
+    committerSupervisor.onCommitterStopped();
     return Behaviors.same();
   }
 
-  private static Throwable root(Throwable failure) {
+  private static Throwable rootCause(Throwable failure) {
     Throwable cause = failure;
     while (cause.getCause() != null) {
       cause = cause.getCause();

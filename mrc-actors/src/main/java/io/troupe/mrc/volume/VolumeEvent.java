@@ -7,6 +7,6 @@ import io.troupe.lsm.pekko.RecordedEvent;
 /** The journal event of one batch of metadata changes. */
 public sealed interface VolumeEvent extends RecordedEvent, KryoSerializable
     permits VolumeCommitted, VolumeLogged {
-  /** Returns the {@link Tenure#logEpoch} in which the batch was built. */
+  /** Returns the {@link PartitionLeadership#logEpoch} in which the batch was built. */
   Epoch epoch();
 }

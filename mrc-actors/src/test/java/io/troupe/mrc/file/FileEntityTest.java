@@ -25,8 +25,8 @@ import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.PendingCut;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.Around;
-import io.troupe.mrc.TestNode;
+import io.troupe.mrc.EntityProbes;
+import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.EntityIds;
 import java.nio.file.Path;
@@ -55,10 +55,10 @@ final class FileEntityTest {
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
-  private static TestNode node;
+  private static MrcNodeFixture node;
   private static int files;
 
-  private Around around;
+  private EntityProbes entityProbes;
   private Entities entities;
   private FileId file;
   private ActorRef<FileCommand> entity;
@@ -68,7 +68,7 @@ final class FileEntityTest {
 
   @BeforeAll
   static void start() {
-    node = TestNode.start(dir);
+    node = MrcNodeFixture.start(dir);
   }
 
   @AfterAll
@@ -78,8 +78,8 @@ final class FileEntityTest {
 
   @BeforeEach
   void spawn() {
-    around = new Around(node);
-    entities = around.entities();
+    entityProbes = new EntityProbes(node);
+    entities = entityProbes.entities();
     file = new FileId(new VolumeId(new UUID(3, 3)), 100 + ++files);
     entity = entity();
     answers = node.probe();
@@ -112,7 +112,7 @@ final class FileEntityTest {
             Optional.empty()));
   }
 
-  private Result<FileDescription> toCut(long size, int epoch, long cut) {
+  private Result<FileDescription> withPendingTruncate(long size, int epoch, long cut) {
     return Result.ok(
         new FileDescription(
             attributes(size, epoch),
@@ -120,18 +120,18 @@ final class FileEntityTest {
             Optional.of(new PendingCut(epoch, cut))));
   }
 
-  private void ask(TestProbe<SessionEvent> opener) {
+  private void requestOpen(TestProbe<SessionEvent> opener) {
     entity.tell(new FileCommand.Open(opener.ref(), Optional.empty(), answers.ref()));
   }
 
   private void describe(Result<FileDescription> answer) {
-    VolumeCommand.Describe d = around.volumeGets(VolumeCommand.Describe.class);
+    VolumeCommand.Describe d = entityProbes.expectVolumeCommand(VolumeCommand.Describe.class);
     assertThat(d.inode()).isEqualTo(file.inode());
     d.replyTo().tell(answer);
   }
 
   private void begin(long size, Result<FileDescription> answer) {
-    VolumeCommand.Once once = around.volumeGets(VolumeCommand.Once.class);
+    VolumeCommand.Once once = entityProbes.expectVolumeCommand(VolumeCommand.Once.class);
     VolumeCommand.BeginTruncate b = (VolumeCommand.BeginTruncate) once.command();
     assertThat(once.attempt()).isEqualTo(attempt);
     assertThat(b.inode()).isEqualTo(file.inode());
@@ -140,18 +140,18 @@ final class FileEntityTest {
   }
 
   private void end(int epoch, long size) {
-    VolumeCommand.EndTruncate e = around.volumeGets(VolumeCommand.EndTruncate.class);
+    VolumeCommand.EndTruncate e = entityProbes.expectVolumeCommand(VolumeCommand.EndTruncate.class);
     assertThat(e.truncateEpoch()).isEqualTo(epoch);
     e.replyTo().tell(Result.ok(attributes(size, epoch)));
   }
 
   /** Expects the truncate at both OSDs, and sends their replies. */
-  private void cut(int epoch, long size, Result<Done> first, Result<Done> second) {
+  private void expectOsdTruncates(int epoch, long size, Result<Done> first, Result<Done> second) {
     Map<String, Result<Done>> ids = new HashMap<>();
     ids.put(EntityIds.replica(FIRST, FIRST.node(), file), first);
     ids.put(EntityIds.replica(SECOND, SECOND.node(), file), second);
     for (int i = 0; i < 2; i++) {
-      ShardingEnvelope<ReplicaCommand> e = around.replicaGets();
+      ShardingEnvelope<ReplicaCommand> e = entityProbes.expectReplicaCommand();
       Result<Done> answer = ids.remove(e.entityId());
       assertThat(answer).as("%s is asked once", e.entityId()).isNotNull();
       assertThat(e.message())
@@ -167,7 +167,7 @@ final class FileEntityTest {
   }
 
   private Result<FileDescription> answer() {
-    return answers.receiveMessage(TestNode.LIMIT);
+    return answers.receiveMessage(MrcNodeFixture.TIMEOUT);
   }
 
   private void failsWith(Errno errno) {
@@ -176,19 +176,19 @@ final class FileEntityTest {
   }
 
   private void opened(TestProbe<SessionEvent> opener) {
-    ask(opener);
+    requestOpen(opener);
     describe(described(10, 0));
     assertThat(answer()).isEqualTo(described(10, 0));
   }
 
   private void close(TestProbe<SessionEvent> holder) {
     entity.tell(new FileCommand.Close(holder.ref(), closes.ref()));
-    closes.expectMessage(TestNode.LIMIT, DONE);
+    closes.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
   }
 
-  private void told(int opens) {
+  private void reportOpens(int opens) {
     entity.tell(new FileCommand.Reopened(session.ref(), opens, closes.ref()));
-    closes.expectMessage(TestNode.LIMIT, DONE);
+    closes.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
   }
 
   private void unlinked() {
@@ -197,10 +197,11 @@ final class FileEntityTest {
 
   /** Expects the entity to release the inode and stop. */
   private void released() {
-    VolumeCommand.ReleaseOrphan r = around.volumeGets(VolumeCommand.ReleaseOrphan.class);
+    VolumeCommand.ReleaseOrphan r =
+        entityProbes.expectVolumeCommand(VolumeCommand.ReleaseOrphan.class);
     assertThat(r.inode()).isEqualTo(file.inode());
     r.replyTo().tell(DONE);
-    closes.expectTerminated(entity, TestNode.LIMIT);
+    closes.expectTerminated(entity, MrcNodeFixture.TIMEOUT);
   }
 
   /**
@@ -208,7 +209,7 @@ final class FileEntityTest {
    */
   private void notReleased() {
     TestProbe<SessionEvent> other = node.probe();
-    ask(other);
+    requestOpen(other);
     describe(Result.failed(Errno.EIO));
     failsWith(Errno.EIO);
   }
@@ -251,42 +252,42 @@ final class FileEntityTest {
   private void moved(OsdId to, TestProbe<Result<Noted>> osd) {
     entity.tell(new FileCommand.Moved(FIRST, osd.ref()));
     describe(described(0, 0));
-    ReplicaCommand.Move asked = (ReplicaCommand.Move) around.replicaGets().message();
+    ReplicaCommand.Move asked = (ReplicaCommand.Move) entityProbes.expectReplicaCommand().message();
     assertThat(asked.to()).isEmpty();
     asked.replyTo().tell(Result.ok(new MoveStatus(Optional.of(to), true, 0)));
-    VolumeCommand.Relocate r = around.volumeGets(VolumeCommand.Relocate.class);
+    VolumeCommand.Relocate r = entityProbes.expectVolumeCommand(VolumeCommand.Relocate.class);
     assertThat(r).isEqualTo(new VolumeCommand.Relocate(file.inode(), 1, FIRST, to, r.replyTo()));
     r.replyTo().tell(Result.ok(new Noted(false)));
   }
 
   @Test
-  void anOsdForgetsWhatHasMovedWhenNobodyMayComeThere() {
+  void sourceOsdMayDropRedirectAfterLastClose() {
     OsdId third = OsdId.ofSet(3);
     TestProbe<Result<Noted>> osd = node.probe();
     opened(session);
 
     moved(third, osd);
-    osd.expectMessage(TestNode.LIMIT, Result.ok(new Noted(true)));
+    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new Noted(true)));
     close(session);
     moved(third, osd);
 
-    osd.expectMessage(TestNode.LIMIT, Result.ok(new Noted(false)));
+    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new Noted(false)));
   }
 
   @Test
-  void nothingIsNotedOfAMoveThatIsNotSoAnyMore() {
+  void staleMigrationNoticeIsIgnored() {
     TestProbe<Result<Noted>> osd = node.probe();
     entity.tell(new FileCommand.Moved(FIRST, osd.ref()));
     describe(described(0, 0));
-    ReplicaCommand.Move asked = (ReplicaCommand.Move) around.replicaGets().message();
+    ReplicaCommand.Move asked = (ReplicaCommand.Move) entityProbes.expectReplicaCommand().message();
     asked.replyTo().tell(Result.ok(new MoveStatus(Optional.empty(), false, 0)));
 
-    assertThat(osd.receiveMessage(TestNode.LIMIT)).isInstanceOf(Result.Failed.class);
+    assertThat(osd.receiveMessage(MrcNodeFixture.TIMEOUT)).isInstanceOf(Result.Failed.class);
     notReleased();
   }
 
   @Test
-  void aCloseTooManyClosesForNobodyElse() {
+  void extraCloseDoesNotAffectOtherSessions() {
     TestProbe<SessionEvent> other = node.probe();
     opened(other);
     close(session);
@@ -299,7 +300,7 @@ final class FileEntityTest {
   }
 
   @Test
-  void anOpenThatIsAskedForAgainCountsOnce() {
+  void retriedOpenCountsOnce() {
     Optional<OperationId> operation = Optional.of(attempt.operation());
     for (int i = 0; i < 2; i++) {
       entity.tell(new FileCommand.Open(session.ref(), operation, answers.ref()));
@@ -315,7 +316,7 @@ final class FileEntityTest {
   }
 
   @Test
-  void anOpenHoldsTheFileThoughItsAttemptBeforeFailed() {
+  void retriedOpenCountsAfterFailedAttempt() {
     Optional<OperationId> operation = Optional.of(attempt.operation());
     for (int i = 0; i < 2; i++) {
       entity.tell(new FileCommand.Open(session.ref(), operation, answers.ref()));
@@ -333,11 +334,11 @@ final class FileEntityTest {
   }
 
   @Test
-  void whatASessionTellsAgainCountsOnce() {
+  void repeatedOpenReportCountsOnce() {
     opened(session);
-    told(2);
-    told(2);
-    told(1);
+    reportOpens(2);
+    reportOpens(2);
+    reportOpens(1);
     unlinked();
     close(session);
     notReleased();
@@ -348,8 +349,8 @@ final class FileEntityTest {
   }
 
   @Test
-  void aSessionThatEndsAfterItToldHoldsNothing() {
-    told(3);
+  void sessionEndReleasesReportedOpens() {
+    reportOpens(3);
     unlinked();
     notReleased();
 
@@ -359,13 +360,13 @@ final class FileEntityTest {
   }
 
   @Test
-  void whoToldOfAFileWithoutANameSurvivesACrash() {
+  void reportedOpenOfUnlinkedFileSurvivesCrash() {
     unlinked();
-    around
-        .volumeGets(VolumeCommand.ReleaseOrphan.class)
+    entityProbes
+        .expectVolumeCommand(VolumeCommand.ReleaseOrphan.class)
         .replyTo()
         .tell(Result.failed(Errno.EAGAIN, "not yet"));
-    told(1);
+    reportOpens(1);
     notReleased();
 
     restart();
@@ -377,8 +378,8 @@ final class FileEntityTest {
   }
 
   @Test
-  void anOpenThatFailsHoldsNothing() {
-    ask(session);
+  void failedOpenIsNotCounted() {
+    requestOpen(session);
     describe(Result.failed(Errno.EIO, "no luck"));
     failsWith(Errno.EIO);
 
@@ -389,7 +390,7 @@ final class FileEntityTest {
 
   @Test
   void anOpenThatFailsAfterTheUnlinkReleases() {
-    ask(session);
+    requestOpen(session);
     unlinked();
     describe(Result.failed(Errno.ENOENT));
     failsWith(Errno.ENOENT);
@@ -398,9 +399,9 @@ final class FileEntityTest {
   }
 
   @Test
-  void anOpenUnderWayHoldsTheFile() {
-    ask(session);
-    VolumeCommand.Describe d = around.volumeGets(VolumeCommand.Describe.class);
+  void openInProgressHoldsTheFile() {
+    requestOpen(session);
+    VolumeCommand.Describe d = entityProbes.expectVolumeCommand(VolumeCommand.Describe.class);
     unlinked();
     d.replyTo().tell(described(10, 0));
     assertThat(answer()).isEqualTo(described(10, 0));
@@ -412,7 +413,7 @@ final class FileEntityTest {
   }
 
   @Test
-  void aSessionThatEndsHoldsNothing() {
+  void sessionEndReleasesItsOpens() {
     TestProbe<SessionEvent> other = node.probe();
     opened(session);
     opened(session);
@@ -427,10 +428,10 @@ final class FileEntityTest {
   }
 
   @Test
-  void aReleaseThatFailedIsTriedAgainWhenTheVolumeReminds() {
+  void failedReleaseIsRetriedOnNextUnlinkNotice() {
     unlinked();
-    around
-        .volumeGets(VolumeCommand.ReleaseOrphan.class)
+    entityProbes
+        .expectVolumeCommand(VolumeCommand.ReleaseOrphan.class)
         .replyTo()
         .tell(Result.failed(Errno.EIO, "no luck"));
 
@@ -442,7 +443,7 @@ final class FileEntityTest {
   // ---- restarts
 
   @Test
-  void whoHoldsAnUnlinkedFileSurvivesACrash() {
+  void opensOfUnlinkedFileSurviveCrash() {
     TestProbe<SessionEvent> other = node.probe();
     opened(session);
     opened(session);
@@ -462,7 +463,7 @@ final class FileEntityTest {
   }
 
   @Test
-  void whoOpensAnUnlinkedFileSurvivesACrash() {
+  void openAfterUnlinkSurvivesCrash() {
     opened(session);
     unlinked();
     opened(session);
@@ -481,7 +482,7 @@ final class FileEntityTest {
   }
 
   @Test
-  void aSessionThatEndedMeanwhileHoldsNothingAfterACrash() {
+  void opensOfEndedSessionAreDroppedAfterCrash() {
     opened(session);
     unlinked();
     notReleased();
@@ -495,10 +496,10 @@ final class FileEntityTest {
   }
 
   @Test
-  void whoHoldsAFileSurvivesPassivation() {
+  void opensSurvivePassivation() {
     opened(session);
     entity.tell(new FileEntity.Stop());
-    closes.expectTerminated(entity, TestNode.LIMIT);
+    closes.expectTerminated(entity, MrcNodeFixture.TIMEOUT);
     entity = entity();
 
     unlinked();
@@ -509,7 +510,7 @@ final class FileEntityTest {
   }
 
   @Test
-  void afterAReleaseNobodyIsRemembered() {
+  void releaseClearsPersistedOpens() {
     opened(session);
     unlinked();
     notReleased();
@@ -523,17 +524,17 @@ final class FileEntityTest {
   }
 
   @Test
-  void whatIsUnderWayIsAnsweredBeforeTheEntityStops() {
+  void pendingRequestsAreAnsweredBeforeStop() {
     TestProbe<SessionEvent> other = node.probe();
-    ask(session);
-    ask(other);
+    requestOpen(session);
+    requestOpen(other);
     entity.tell(new FileEntity.Stop());
 
     describe(Result.failed(Errno.EIO));
     failsWith(Errno.EIO);
     describe(described(10, 0));
     assertThat(answer()).isEqualTo(described(10, 0));
-    closes.expectTerminated(entity, TestNode.LIMIT);
+    closes.expectTerminated(entity, MrcNodeFixture.TIMEOUT);
 
     entity = entity();
     unlinked();
@@ -552,17 +553,17 @@ final class FileEntityTest {
   }
 
   /** Answers the probes that all OSDs get before the truncate is committed. */
-  private void allAnswer() {
+  private void answerProbes() {
     describe(described(10, 0));
-    cut(0, 0, DONE, DONE);
+    expectOsdTruncates(0, 0, DONE, DONE);
   }
 
   @Test
-  void aTruncateIsNotedThenCutThenDone() {
+  void truncateIsCommittedThenAppliedThenCleared() {
     truncate(100);
-    allAnswer();
-    begin(100, toCut(100, 1, 100));
-    cut(1, 100, DONE, DONE);
+    answerProbes();
+    begin(100, withPendingTruncate(100, 1, 100));
+    expectOsdTruncates(1, 100, DONE, DONE);
 
     assertThat(answer()).isEqualTo(described(100, 1));
     end(1, 100);
@@ -570,78 +571,82 @@ final class FileEntityTest {
 
   /** The Volume would otherwise truncate to the old size, and discard everything written since. */
   @Test
-  void aTruncateFirstClearsACutWhoseEndTheMrcHasLost() {
+  void truncateFirstClearsStalePendingMarker() {
     truncate(100);
-    describe(toCut(700, 1, 0));
-    cut(1, 0, DONE, DONE);
+    describe(withPendingTruncate(700, 1, 0));
+    expectOsdTruncates(1, 0, DONE, DONE);
     end(1, 700);
-    begin(100, toCut(100, 2, 100));
-    cut(2, 100, DONE, DONE);
+    begin(100, withPendingTruncate(100, 2, 100));
+    expectOsdTruncates(2, 100, DONE, DONE);
 
     assertThat(answer()).isEqualTo(described(100, 2));
     end(2, 100);
   }
 
   @Test
-  void aTruncateReplacesACutThatAnOsdRefuses() {
+  void truncateSupersedesPendingOneThatOsdRefuses() {
     truncate(100);
-    describe(toCut(700, 1, 0));
-    cut(1, 0, DONE, Result.failed(Errno.ENOSPC, "disk"));
-    cut(0, 0, DONE, DONE);
-    begin(100, toCut(100, 2, 0));
-    cut(2, 0, DONE, DONE);
+    describe(withPendingTruncate(700, 1, 0));
+    expectOsdTruncates(1, 0, DONE, Result.failed(Errno.ENOSPC, "disk"));
+    expectOsdTruncates(0, 0, DONE, DONE);
+    begin(100, withPendingTruncate(100, 2, 0));
+    expectOsdTruncates(2, 0, DONE, DONE);
 
     assertThat(answer()).isEqualTo(described(100, 2));
     end(2, 100);
   }
 
   @Test
-  void aTruncateWaitsWhileAPendingCutCannotBeConfirmed() {
+  void truncateWaitsForUnconfirmedPendingOne() {
     truncate(100);
-    describe(toCut(700, 1, 0));
-    cut(1, 0, DONE, Result.failed(Errno.EBUSY, "away"));
+    describe(withPendingTruncate(700, 1, 0));
+    expectOsdTruncates(1, 0, DONE, Result.failed(Errno.EBUSY, "away"));
 
     failsWith(Errno.EAGAIN);
     notReleased();
   }
 
   @Test
-  void aTruncateThatIsRefusedCutsNothing() {
+  void refusedTruncateDiscardsNoData() {
     truncate(-1);
-    allAnswer();
+    answerProbes();
     begin(-1, Result.failed(Errno.EINVAL));
     failsWith(Errno.EINVAL);
 
-    around.replicas.expectNoMessage(Duration.ofMillis(20));
+    entityProbes.replicas.expectNoMessage(Duration.ofMillis(20));
   }
 
   @Test
-  void nothingIsNotedWhileAnOsdIsAway() {
+  void nothingIsCommittedWhileOsdIsUnreachable() {
     truncate(100);
     describe(described(10, 0));
-    around.replicaGets();
-    around.replicaGets();
+    entityProbes.expectReplicaCommand();
+    entityProbes.expectReplicaCommand();
 
-    node.pass(TIMEOUT);
+    node.advanceTime(TIMEOUT);
 
     failsWith(Errno.EAGAIN);
     notReleased(); // the Volume got no further request
   }
 
   @Test
-  void aTruncateThatWasNotedBeforeAnOsdWentAwayHasSucceeded() {
+  void truncateCommittedBeforeOsdOutageSucceeds() {
     Attempt again = new Attempt(attempt.operation(), true);
-    for (boolean wasNoted : new boolean[] {false, true}) {
+    for (boolean wasCommitted : new boolean[] {false, true}) {
       entity.tell(new FileCommand.Truncate(again, 100, Optional.empty(), 0, answers.ref()));
       describe(described(10, 0));
-      cut(0, 0, DONE, Result.failed(Errno.EBUSY, "away"));
-      VolumeCommand.Once once = around.volumeGets(VolumeCommand.Once.class);
+      expectOsdTruncates(0, 0, DONE, Result.failed(Errno.EBUSY, "away"));
+      VolumeCommand.Once once = entityProbes.expectVolumeCommand(VolumeCommand.Once.class);
       VolumeCommand.BeginTruncate b = (VolumeCommand.BeginTruncate) once.command();
       assertThat(b.repeats()).isTrue();
-      b.replyTo().tell(wasNoted ? toCut(100, 1, 10) : Result.failed(Errno.EAGAIN, "not begun"));
-      if (wasNoted) {
-        cut(1, 10, DONE, Result.failed(Errno.EBUSY, "away"));
-        assertThat(answer()).isEqualTo(toCut(100, 1, 10));
+      b.replyTo()
+          .tell(
+              wasCommitted
+                  ? withPendingTruncate(100, 1, 10)
+                  : Result.failed(Errno.EAGAIN, "not begun"));
+      if (wasCommitted) {
+        expectOsdTruncates(1, 10, DONE, Result.failed(Errno.EBUSY, "away"));
+        assertThat(answer()).isEqualTo(withPendingTruncate(100, 1, 10));
       } else {
         failsWith(Errno.EAGAIN);
       }
@@ -649,86 +654,86 @@ final class FileEntityTest {
   }
 
   @Test
-  void aTruncateThatIsNotedDoesNotWaitForADiskThatStandsStill() {
+  void committedTruncateDoesNotWaitForHungDisk() {
     truncate(100);
-    allAnswer();
-    begin(100, toCut(100, 1, 100));
-    around.replicaGets();
-    around.replicaGets();
+    answerProbes();
+    begin(100, withPendingTruncate(100, 1, 100));
+    entityProbes.expectReplicaCommand();
+    entityProbes.expectReplicaCommand();
 
-    node.pass(TIMEOUT.dividedBy(2));
+    node.advanceTime(TIMEOUT.dividedBy(2));
 
-    assertThat(answer()).isEqualTo(toCut(100, 1, 100));
+    assertThat(answer()).isEqualTo(withPendingTruncate(100, 1, 100));
   }
 
   @Test
-  void whileAnOsdIsBusyOrGivesItsPlaceAwayWhoTruncatesAsksAgain() {
+  void busyOrDeposedOsdMakesClientRetry() {
     truncate(100);
     describe(described(10, 0));
-    cut(0, 0, DONE, Result.failed(Errno.EBUSY, "not served here"));
+    expectOsdTruncates(0, 0, DONE, Result.failed(Errno.EBUSY, "not served here"));
     failsWith(Errno.EAGAIN);
 
     entity.tell(new FileCommand.FinishCut(answers.ref()));
-    describe(toCut(700, 1, 0));
-    cut(1, 0, Result.failed(Errno.EBUSY, "not served here"), DONE);
+    describe(withPendingTruncate(700, 1, 0));
+    expectOsdTruncates(1, 0, Result.failed(Errno.EBUSY, "not served here"), DONE);
     failsWith(Errno.EAGAIN);
   }
 
   @Test
-  void aTruncateThatIsNotedHasSucceededAndIsCutLater() {
+  void committedTruncateSucceedsAndIsAppliedLater() {
     truncate(100);
-    allAnswer();
-    begin(100, toCut(100, 1, 100));
-    cut(1, 100, DONE, Result.failed(Errno.ENOSPC, "disk"));
-    assertThat(answer()).isEqualTo(toCut(100, 1, 100));
+    answerProbes();
+    begin(100, withPendingTruncate(100, 1, 100));
+    expectOsdTruncates(1, 100, DONE, Result.failed(Errno.ENOSPC, "disk"));
+    assertThat(answer()).isEqualTo(withPendingTruncate(100, 1, 100));
 
     for (int i = 0; i < 2; i++) {
-      node.pass(Duration.ofSeconds(1));
-      describe(toCut(100, 1, 100));
-      cut(1, 100, i == 0 ? Result.failed(Errno.ENOSPC, "disk") : DONE, DONE);
+      node.advanceTime(Duration.ofSeconds(1));
+      describe(withPendingTruncate(100, 1, 100));
+      expectOsdTruncates(1, 100, i == 0 ? Result.failed(Errno.ENOSPC, "disk") : DONE, DONE);
     }
     end(1, 100);
   }
 
   @Test
-  void whoNeedsACutHasItDone() {
+  void pendingTruncateIsCompletedOnRequest() {
     entity.tell(new FileCommand.FinishCut(answers.ref()));
-    describe(toCut(700, 1, 0));
-    cut(1, 0, DONE, Result.failed(Errno.EIO, "disk"));
+    describe(withPendingTruncate(700, 1, 0));
+    expectOsdTruncates(1, 0, DONE, Result.failed(Errno.EIO, "disk"));
     failsWith(Errno.EIO);
 
     entity.tell(new FileCommand.FinishCut(answers.ref()));
-    describe(toCut(700, 1, 0));
-    cut(1, 0, DONE, DONE);
+    describe(withPendingTruncate(700, 1, 0));
+    expectOsdTruncates(1, 0, DONE, DONE);
     end(1, 700);
     assertThat(answer()).isEqualTo(described(700, 1));
   }
 
   @Test
-  void oneCutAnswersAllWhoWaitForItAndATruncateIsNext() {
+  void oneCompletionAnswersAllWaitersBeforeNextTruncate() {
     for (int i = 0; i < 3; i++) {
       entity.tell(new FileCommand.FinishCut(answers.ref()));
     }
     truncate(100);
     entity.tell(new FileCommand.FinishCut(answers.ref()));
 
-    describe(toCut(700, 1, 0));
-    cut(1, 0, DONE, Result.failed(Errno.EIO, "disk"));
+    describe(withPendingTruncate(700, 1, 0));
+    expectOsdTruncates(1, 0, DONE, Result.failed(Errno.EIO, "disk"));
     for (int i = 0; i < 4; i++) {
       failsWith(Errno.EIO);
     }
 
-    allAnswer();
+    answerProbes();
     begin(100, described(100, 2));
     assertThat(answer()).isEqualTo(described(100, 2));
   }
 
   @Test
   void aVolumeThatDoesNotAnswerFailsTheOpen() {
-    ask(session);
-    around.volumeGets(VolumeCommand.Describe.class);
+    requestOpen(session);
+    entityProbes.expectVolumeCommand(VolumeCommand.Describe.class);
 
-    node.pass(TIMEOUT);
+    node.advanceTime(TIMEOUT);
 
     failsWith(Errno.EIO);
     unlinked();
@@ -738,10 +743,10 @@ final class FileEntityTest {
   @Test
   void anOpenWaitsForTheTruncateBefore() {
     truncate(100);
-    ask(session);
-    allAnswer();
-    begin(100, toCut(100, 1, 100));
-    cut(1, 100, DONE, DONE);
+    requestOpen(session);
+    answerProbes();
+    begin(100, withPendingTruncate(100, 1, 100));
+    expectOsdTruncates(1, 100, DONE, DONE);
     end(1, 100);
     describe(described(100, 1));
 
@@ -750,19 +755,19 @@ final class FileEntityTest {
   }
 
   @Test
-  void tooManyThatWaitAreRefusedAndHoldNothing() {
+  void requestsBeyondQueueLimitAreRefusedAndNotCounted() {
     TestProbe<Result<FileDescription>> refused = node.probe();
-    ask(session);
-    VolumeCommand.Describe first = around.volumeGets(VolumeCommand.Describe.class);
+    requestOpen(session);
+    VolumeCommand.Describe first = entityProbes.expectVolumeCommand(VolumeCommand.Describe.class);
     for (int i = 0; i < 1_024; i++) {
-      ask(session);
+      requestOpen(session);
     }
 
     entity.tell(new FileCommand.Open(session.ref(), Optional.empty(), refused.ref()));
     entity.tell(new FileCommand.Truncate(attempt, 0, Optional.of(session.ref()), 0, refused.ref()));
 
     for (int i = 0; i < 2; i++) {
-      assertThat(refused.receiveMessage(TestNode.LIMIT))
+      assertThat(refused.receiveMessage(MrcNodeFixture.TIMEOUT))
           .isInstanceOfSatisfying(
               Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EAGAIN));
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that access control lists follow acl(5). */
 class AclTest {
-  private final SmallVolume volume = new SmallVolume();
+  private final NamespaceFixture volume = new NamespaceFixture();
 
   /** As getfacl(1) prints it, with numbers: {@code "u::7 u:5:6 g::4 m::6 o::0"}. */
   private static byte[] acl(String text) {
@@ -44,7 +44,7 @@ class AclTest {
   }
 
   private void set(long inode, Name name, String text) {
-    volume.done(n -> n.setXattr(inode, name, acl(text), XattrMode.SET));
+    volume.commit(n -> n.setXattr(inode, name, acl(text), XattrMode.SET));
   }
 
   private int permissions(long inode) {
@@ -56,24 +56,24 @@ class AclTest {
   }
 
   @Test
-  void theModeSaysWhatTheListSays() {
+  void modeAndAclStayConsistent() {
     long file = volume.file("f");
 
     set(file, Acl.ACCESS, "u::6 u:5:7 g::4 m::5 o::1");
     assertThat(permissions(file)).isEqualTo(0651);
 
-    volume.done(n -> n.setAttributes(file, AttributeChange.NONE.withMode(04720)));
+    volume.commit(n -> n.setAttributes(file, AttributeChange.NONE.withMode(04720)));
     assertThat(permissions(file)).isEqualTo(04720);
     assertAcl(file, Acl.ACCESS, "u::7 u:5:7 g::4 m::2 o::0");
 
     set(file, Acl.ACCESS, "u::6 g::4 o::4");
     assertThat(permissions(file)).isEqualTo(04644);
     assertThat(volume.namespace().xattrs(file).orThrow()).as("the mode says all").isEmpty();
-    volume.done(n -> n.removeXattr(file, Acl.ACCESS));
+    volume.commit(n -> n.removeXattr(file, Acl.ACCESS));
   }
 
   @Test
-  void whatIsNewBeginsWithTheDefaultOfItsDirectory() {
+  void newInodesInheritDefaultAcl() {
     long directory = volume.directory("d");
     String inherited = "u::7 u:5:7 g::5 m::7 o::5";
     set(directory, Acl.DEFAULT, inherited);
@@ -82,13 +82,13 @@ class AclTest {
 
     long file =
         volume
-            .done(n -> n.createFile(directory, Name.of("f"), 0644, maker, true))
+            .commit(n -> n.createFile(directory, Name.of("f"), 0644, maker, true))
             .file()
             .attributes()
             .inode();
-    long below = volume.done(n -> n.makeDirectory(directory, Name.of("d"), 0750, maker)).inode();
+    long below = volume.commit(n -> n.makeDirectory(directory, Name.of("d"), 0750, maker)).inode();
     long link =
-        volume.done(n -> n.makeSymlink(directory, Name.of("l"), new byte[] {'x'}, maker)).inode();
+        volume.commit(n -> n.makeSymlink(directory, Name.of("l"), new byte[] {'x'}, maker)).inode();
 
     assertThat(permissions(file)).isEqualTo(0664);
     assertAcl(file, Acl.ACCESS, "u::6 u:5:7 g::5 m::6 o::4");
@@ -99,22 +99,22 @@ class AclTest {
 
     set(directory, Acl.DEFAULT, "u::6 g::4 o::0");
     long plain =
-        volume.done(n -> n.makeNode(directory, Name.of("p"), 0010777, 0, Caller.ROOT)).inode();
+        volume.commit(n -> n.makeNode(directory, Name.of("p"), 0010777, 0, Caller.ROOT)).inode();
     assertThat(permissions(plain)).isEqualTo(0640);
     assertThat(volume.namespace().xattrs(plain).orThrow()).isEmpty();
   }
 
   /** The other partition would not know the default. */
   @Test
-  void subdirectoriesStayWhereTheDefaultIs() {
+  void defaultAclKeepsSubdirectoriesInPartition() {
     long directory = volume.directory("d");
     volume.spreads = true;
-    volume.refused(
+    volume.assertRefused(
         Errno.EXDEV, n -> n.makeDirectory(directory, Name.of("away"), 0755, Caller.ROOT));
 
     set(directory, Acl.DEFAULT, "u::7 g::5 o::5");
 
-    volume.done(n -> n.makeDirectory(directory, Name.of("here"), 0755, Caller.ROOT));
+    volume.commit(n -> n.makeDirectory(directory, Name.of("here"), 0755, Caller.ROOT));
   }
 
   @ParameterizedTest
@@ -127,18 +127,18 @@ class AclTest {
         "u::7 u:5:7 g::7 o::7",
         "u::7 g::7 m::7 m::7 o::7"
       })
-  void whatIsNoListIsRefused(String text) {
+  void invalidAclIsRefused(String text) {
     long file = volume.file("f");
-    volume.refused(Errno.EINVAL, n -> n.setXattr(file, Acl.ACCESS, acl(text), XattrMode.SET));
+    volume.assertRefused(Errno.EINVAL, n -> n.setXattr(file, Acl.ACCESS, acl(text), XattrMode.SET));
   }
 
   @Test
-  void bytesOfAnotherLengthAreNoList() {
+  void malformedAclEncodingIsRefused() {
     long file = volume.file("f");
     byte[] good = acl("u::7 g::7 o::7");
     for (byte[] bad : List.of(new byte[0], Arrays.copyOf(good, good.length - 1), new byte[28])) {
-      volume.refused(Errno.EINVAL, n -> n.setXattr(file, Acl.ACCESS, bad, XattrMode.SET));
+      volume.assertRefused(Errno.EINVAL, n -> n.setXattr(file, Acl.ACCESS, bad, XattrMode.SET));
     }
-    volume.refused(Errno.EACCES, n -> n.setXattr(file, Acl.DEFAULT, good, XattrMode.SET));
+    volume.assertRefused(Errno.EACCES, n -> n.setXattr(file, Acl.DEFAULT, good, XattrMode.SET));
   }
 }

@@ -21,59 +21,61 @@ import org.junit.jupiter.api.Test;
 class BusyDirectoryTest {
   private static final int MOVES = 50;
 
-  private final SmallVolume volume = new SmallVolume();
+  private final NamespaceFixture volume = new NamespaceFixture();
   private final long done = volume.directory("done");
 
   private static TransactionId id(int number) {
     return new TransactionId(number, 1, number);
   }
 
-  private void promise(int number) {
+  private void prepare(int number) {
     Share.Entry entry =
         new Share.Entry(done, Name.of("f" + number), 0, (1L << 48) | (number + 1), 0);
-    Vote vote = volume.done(n -> n.prepare(id(number), List.of(entry), number));
+    Vote vote = volume.commit(n -> n.prepare(id(number), List.of(entry), number));
     assertThat(vote).isInstanceOf(Vote.Ready.class);
   }
 
-  private void keep(int number) {
-    volume.done(n -> n.conclude(id(number), number, true));
+  private void commit(int number) {
+    volume.commit(n -> n.conclude(id(number), number, true));
   }
 
   @Test
-  void aListingWaitsForWhatWasOpenWhenItCame() {
-    promise(0);
+  void listingWaitsOnlyForEarlierTransactions() {
+    prepare(0);
     Set<TransactionId> open = volume.namespace().transactionsWithin(done);
-    promise(1);
+    prepare(1);
 
     assertThat(volume.namespace().readDirectory(done, 0, 100, open))
         .isInstanceOfSatisfying(
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EBUSY));
-    keep(0);
+    commit(0);
     DirectoryPage page = volume.namespace().readDirectory(done, 0, 100, open).orThrow();
 
     assertThat(page.entries()).extracting(DirectoryEntry::name).containsExactly(Name.of("f0"));
   }
 
   @Test
-  void itIsNotEmptyWhateverComes() {
+  void committedEntryYieldsNotEmptyDespiteOpenTransactions() {
     for (int i = 0; i < MOVES; i++) {
-      promise(i);
+      prepare(i);
     }
-    volume.refused(Errno.EBUSY, n -> n.removeDirectory(SmallVolume.ROOT, Name.of("done")));
-    keep(7);
+    volume.assertRefused(
+        Errno.EBUSY, n -> n.removeDirectory(NamespaceFixture.ROOT, Name.of("done")));
+    commit(7);
 
-    volume.refused(Errno.ENOTEMPTY, n -> n.removeDirectory(SmallVolume.ROOT, Name.of("done")));
+    volume.assertRefused(
+        Errno.ENOTEMPTY, n -> n.removeDirectory(NamespaceFixture.ROOT, Name.of("done")));
     long other = volume.directory("other");
-    volume.refused(
+    volume.assertRefused(
         Errno.ENOTEMPTY,
         n ->
             n.rename(
-                SmallVolume.ROOT,
+                NamespaceFixture.ROOT,
                 Name.of("other"),
-                SmallVolume.ROOT,
+                NamespaceFixture.ROOT,
                 Name.of("done"),
                 RenameMode.REPLACE));
-    volume.refused(
+    volume.assertRefused(
         Errno.ENOTEMPTY, n -> n.prepare(id(99), List.of(new Share.RemoveDirectory(done)), 99));
     assertThat(volume.namespace().attributes(other)).isInstanceOf(Result.Ok.class);
   }

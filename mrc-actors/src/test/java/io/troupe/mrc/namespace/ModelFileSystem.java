@@ -40,7 +40,7 @@ final class ModelFileSystem {
     FileTime mtime = FileTime.EPOCH;
     FileTime ctime = FileTime.EPOCH;
     FileTime btime = FileTime.EPOCH;
-    Optional<Long> cut = Optional.empty();
+    Optional<Long> pendingTruncate = Optional.empty();
     Optional<XLocSet> xlocs = Optional.empty();
     Optional<byte[]> target = Optional.empty();
     final Map<Name, Long> entries = new TreeMap<>();
@@ -58,7 +58,7 @@ final class ModelFileSystem {
       n.mtime = mtime;
       n.ctime = ctime;
       n.btime = btime;
-      n.cut = cut;
+      n.pendingTruncate = pendingTruncate;
       n.xlocs = xlocs;
       n.target = target;
       n.entries.putAll(entries);
@@ -156,7 +156,7 @@ final class ModelFileSystem {
   FileDescription describe(long inode) {
     Node n = node(inode);
     return new FileDescription(
-        attributes(inode), n.xlocs, n.cut.map(size -> new PendingCut(n.epoch, size)));
+        attributes(inode), n.xlocs, n.pendingTruncate.map(size -> new PendingCut(n.epoch, size)));
   }
 
   SortedSet<Long> orphans() {
@@ -190,15 +190,15 @@ final class ModelFileSystem {
     return Result.ok(Done.DONE);
   }
 
-  private Optional<Errno> noDirectory(long inode) {
+  private Optional<Errno> checkDirectory(long inode) {
     Node n = nodes.get(inode);
     return n == null
         ? Optional.of(Errno.ENOENT)
         : n.isDirectory() ? Optional.empty() : Optional.of(Errno.ENOTDIR);
   }
 
-  private Optional<Errno> noRoomFor(long parent, Name name) {
-    Optional<Errno> e = noDirectory(parent);
+  private Optional<Errno> checkNewName(long parent, Name name) {
+    Optional<Errno> e = checkDirectory(parent);
     if (e.isPresent()) {
       return e;
     }
@@ -230,7 +230,7 @@ final class ModelFileSystem {
 
   Result<Attributes> make(
       long parent, Name name, int mode, int rdev, Caller caller, Optional<byte[]> target) {
-    Optional<Errno> e = noRoomFor(parent, name);
+    Optional<Errno> e = checkNewName(parent, name);
     if (e.isPresent()) {
       return error(e.get());
     }
@@ -275,7 +275,7 @@ final class ModelFileSystem {
     if (links(inode) == 0) {
       return error(Errno.ENOENT);
     }
-    Optional<Errno> e = noRoomFor(parent, name);
+    Optional<Errno> e = checkNewName(parent, name);
     if (e.isPresent()) {
       return error(e.get());
     }
@@ -291,8 +291,8 @@ final class ModelFileSystem {
     return name.equals(Name.of(".")) || name.equals(Name.of(".."));
   }
 
-  private Result<Long> find(long parent, Name name, Errno ofDots) {
-    Optional<Errno> e = noDirectory(parent);
+  private Result<Long> find(long parent, Name name, Errno dotsError) {
+    Optional<Errno> e = checkDirectory(parent);
     if (e.isPresent()) {
       return error(e.get());
     }
@@ -300,7 +300,7 @@ final class ModelFileSystem {
       return error(Errno.ENAMETOOLONG);
     }
     if (isDots(name)) {
-      return error(ofDots);
+      return error(dotsError);
     }
     Long inode = node(parent).entries.get(name);
     return inode == null ? error(Errno.ENOENT) : Result.ok(inode);
@@ -361,7 +361,7 @@ final class ModelFileSystem {
     if (!(found instanceof Result.Ok<Long>(Long inode))) {
       return ((Result.Failed<Long>) found).as();
     }
-    Optional<Errno> e = noDirectory(newParent);
+    Optional<Errno> e = checkDirectory(newParent);
     if (e.isPresent()) {
       return error(e.get());
     }
@@ -453,7 +453,7 @@ final class ModelFileSystem {
     }
   }
 
-  private Optional<Errno> noFile(@Nullable Node n, long size) {
+  private Optional<Errno> checkResizable(@Nullable Node n, long size) {
     if (n == null) {
       return Optional.of(Errno.ENOENT);
     }
@@ -467,12 +467,12 @@ final class ModelFileSystem {
 
   Result<Attributes> reportSize(
       long inode, int epoch, long size, Optional<FileTime> mtime, boolean clear) {
-    Optional<Errno> e = noFile(nodes.get(inode), size);
+    Optional<Errno> e = checkResizable(nodes.get(inode), size);
     if (e.isPresent()) {
       return error(e.get());
     }
     Node n = node(inode);
-    if (epoch != n.epoch && n.cut.isPresent()) {
+    if (epoch != n.epoch && n.pendingTruncate.isPresent()) {
       return error(Errno.EAGAIN);
     }
     if (epoch > n.epoch) {
@@ -499,14 +499,14 @@ final class ModelFileSystem {
   }
 
   Result<FileDescription> beginTruncate(long inode, long size) {
-    Optional<Errno> e = noFile(nodes.get(inode), size);
+    Optional<Errno> e = checkResizable(nodes.get(inode), size);
     if (e.isPresent()) {
       return error(e.get());
     }
     Node n = node(inode);
     n.epoch++;
     n.size = size;
-    n.cut = Optional.of(Math.min(size, n.cut.orElse(size)));
+    n.pendingTruncate = Optional.of(Math.min(size, n.pendingTruncate.orElse(size)));
     n.entriesChanged(now);
     return Result.ok(describe(inode));
   }
@@ -517,7 +517,7 @@ final class ModelFileSystem {
       return error(Errno.ENOENT);
     }
     if (n.epoch == epoch) {
-      n.cut = Optional.empty();
+      n.pendingTruncate = Optional.empty();
     }
     return Result.ok(attributes(inode));
   }

@@ -119,22 +119,22 @@ class NamespaceModelTest {
   }
 
   @Property(tries = 1_500)
-  void behavesAsTheModelAndKeepsNothingElse(@ForAll("workload") List<Op> workload) {
-    new Run().all(workload);
+  void matchesModelAndLeaksNoRecords(@ForAll("workload") List<Op> workload) {
+    new ModelComparison().all(workload);
   }
 
   /** One volume and its model. */
-  private static final class Run {
-    private final MapRecords committed = new MapRecords();
-    private Overlay overlay = new Overlay(committed);
+  private static final class ModelComparison {
+    private final InMemoryMetadataRecords committed = new InMemoryMetadataRecords();
+    private BatchOverlay overlay = new BatchOverlay(committed);
     private ModelFileSystem durable;
     private ModelFileSystem model;
     private long clock = 1;
 
-    Run() {
+    ModelComparison() {
       FileTime now = new FileTime(clock, 0);
-      NamespaceChange change =
-          new NamespaceChange(PARTITION, overlay, now, i -> Result.failed(Errno.EIO));
+      NamespaceWriter change =
+          new NamespaceWriter(PARTITION, overlay, now, i -> Result.failed(Errno.EIO));
       assertThat(change.initialize(new VolumePolicy(STRIPING, 0755, 3, 4)))
           .isInstanceOf(Result.Ok.class);
       model = ModelFileSystem.withRoot(0755, 3, 4, now);
@@ -147,9 +147,9 @@ class NamespaceModelTest {
         switch (op.kind()) {
           case COMMIT -> commit();
           case LOSE -> {
-            overlay = new Overlay(committed);
+            overlay = new BatchOverlay(committed);
             model = durable.copy();
-            sameAsModel(committed);
+            assertMatchesModel(committed);
           }
           default -> step(op);
         }
@@ -158,27 +158,27 @@ class NamespaceModelTest {
     }
 
     private void commit() {
-      sameAsModel(overlay);
+      assertMatchesModel(overlay);
       committed.commit(overlay);
-      overlay = new Overlay(committed);
+      overlay = new BatchOverlay(committed);
       durable = model.copy();
-      sameAsModel(committed);
-      onlyWhatIsNeeded();
+      assertMatchesModel(committed);
+      assertNoLeakedRecords();
     }
 
     /** Picks an existing inode, or sometimes an unused or deleted number. */
-    private long inode(int place) {
+    private long inode(int index) {
       List<Long> all = new ArrayList<>(model.nodes.keySet());
-      int at = place % (all.size() + 1);
-      return at == all.size() ? model.nextInode - 1 + place % 2 : all.get(at);
+      int at = index % (all.size() + 1);
+      return at == all.size() ? model.nextInode - 1 + index % 2 : all.get(at);
     }
 
     private void step(Op op) {
       FileTime now = new FileTime(++clock, 5);
       long before = overlay.bytes();
       int known = model.nodes.size();
-      NamespaceChange real =
-          new NamespaceChange(PARTITION, overlay, now, i -> placed(i, op.bits() % 7 == 0));
+      NamespaceWriter real =
+          new NamespaceWriter(PARTITION, overlay, now, i -> placed(i, op.bits() % 7 == 0));
       model.now = now;
       model.placement = i -> placed(i, op.bits() % 7 == 0);
       long x = inode(op.x());
@@ -199,7 +199,7 @@ class NamespaceModelTest {
       byte[] bytes = new byte[1 + op.bits() % 50];
       switch (op.kind()) {
         case CREATE ->
-            same(
+            assertSameResult(
                 op,
                 real.createFile(x, name, permissions, caller, flag),
                 model.createFile(x, name, permissions, caller, flag));
@@ -213,50 +213,56 @@ class NamespaceModelTest {
                       FileType.CHARACTER_DEVICE)
                   .get(op.y() % 5);
           int mode = type.bits() | permissions;
-          same(
+          assertSameResult(
               op,
               real.makeNode(x, name, mode, op.bits(), caller),
               model.make(x, name, mode, op.bits(), caller, Optional.empty()));
         }
         case DIRECTORY ->
-            same(
+            assertSameResult(
                 op,
                 real.makeDirectory(x, name, permissions, caller),
                 model.make(
                     x, name, FileType.DIRECTORY.bits() | permissions, 0, caller, Optional.empty()));
         case SYMLINK ->
-            same(
+            assertSameResult(
                 op,
                 real.makeSymlink(x, name, bytes, caller),
                 model.make(x, name, FileType.SYMLINK.bits() | 0777, 0, caller, Optional.of(bytes)));
-        case LINK -> same(op, real.link(x, y, name), model.link(x, y, name));
-        case UNLINK -> same(op, real.unlink(x, name), model.unlink(x, name));
-        case RMDIR -> same(op, real.removeDirectory(x, name), model.removeDirectory(x, name));
+        case LINK -> assertSameResult(op, real.link(x, y, name), model.link(x, y, name));
+        case UNLINK -> assertSameResult(op, real.unlink(x, name), model.unlink(x, name));
+        case RMDIR ->
+            assertSameResult(op, real.removeDirectory(x, name), model.removeDirectory(x, name));
         case RENAME -> {
           RenameMode mode = List.of(RenameMode.values()).get(op.bits() % 3);
-          same(op, real.rename(x, name, y, other, mode), model.rename(x, name, y, other, mode));
+          assertSameResult(
+              op, real.rename(x, name, y, other, mode), model.rename(x, name, y, other, mode));
         }
         case ATTRIBUTES -> {
           AttributeChange change = change(op);
-          same(op, real.setAttributes(x, change), model.setAttributes(x, change));
+          assertSameResult(op, real.setAttributes(x, change), model.setAttributes(x, change));
         }
         case SIZE -> {
           Optional<FileTime> mtime =
               Optional.of(new FileTime(clock + (op.y() % 3) - 1, 0)).filter(t -> op.bits() % 5 > 0);
-          same(
+          assertSameResult(
               op,
               real.reportSize(x, epoch, size, mtime, flag),
               model.reportSize(x, epoch, size, mtime, flag));
         }
         case BEGIN_TRUNCATE ->
-            same(op, real.beginTruncate(x, size, Long.MAX_VALUE), model.beginTruncate(x, size));
-        case END_TRUNCATE -> same(op, real.endTruncate(x, epoch), model.endTruncate(x, epoch));
+            assertSameResult(
+                op, real.beginTruncate(x, size, Long.MAX_VALUE), model.beginTruncate(x, size));
+        case END_TRUNCATE ->
+            assertSameResult(op, real.endTruncate(x, epoch), model.endTruncate(x, epoch));
         case SET_XATTR -> {
           XattrMode mode = List.of(XattrMode.values()).get(op.bits() % 3);
-          same(op, real.setXattr(x, name, bytes, mode), model.setXattr(x, name, bytes, mode));
+          assertSameResult(
+              op, real.setXattr(x, name, bytes, mode), model.setXattr(x, name, bytes, mode));
         }
-        case REMOVE_XATTR -> same(op, real.removeXattr(x, name), model.removeXattr(x, name));
-        case RELEASE -> same(op, real.releaseOrphan(x), model.releaseOrphan(x));
+        case REMOVE_XATTR ->
+            assertSameResult(op, real.removeXattr(x, name), model.removeXattr(x, name));
+        case RELEASE -> assertSameResult(op, real.releaseOrphan(x), model.releaseOrphan(x));
         case COMMIT, LOSE -> throw new AssertionError(op);
       }
       if (failed) {
@@ -269,7 +275,7 @@ class NamespaceModelTest {
 
     private boolean failed;
 
-    private void same(Op op, Result<?> real, Result<?> expected) {
+    private void assertSameResult(Op op, Result<?> real, Result<?> expected) {
       failed = expected instanceof Result.Failed<?>;
       if (expected instanceof Result.Failed<?> f) {
         assertThat(real).as("%s", op).isInstanceOf(Result.Failed.class);
@@ -300,8 +306,8 @@ class NamespaceModelTest {
                   List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(1, inode)))))));
     }
 
-    private void sameAsModel(Records records) {
-      Namespace namespace = new Namespace(PARTITION, records);
+    private void assertMatchesModel(MetadataRecords records) {
+      NamespaceReader namespace = new NamespaceReader(PARTITION, records);
       model.nodes.forEach(
           (inode, n) -> {
             assertThat(namespace.describe(inode)).isEqualTo(Result.ok(model.describe(inode)));
@@ -314,7 +320,7 @@ class NamespaceModelTest {
               assertThat(namespace.readLink(inode).orThrow()).isEqualTo(n.target.get());
             }
             if (n.isDirectory()) {
-              sameEntries(namespace, inode, n);
+              assertSameEntries(namespace, inode, n);
             }
           });
       assertThat(namespace.attributes(model.nextInode)).isInstanceOf(Result.Failed.class);
@@ -322,13 +328,13 @@ class NamespaceModelTest {
       assertThat(namespace.garbage(0, 1000))
           .containsExactlyElementsOf(
               model.garbage.entrySet().stream()
-                  .map(e -> new Tree.Garbage(e.getKey(), e.getValue()))
+                  .map(e -> new PartitionTableReader.DeletedFile(e.getKey(), e.getValue()))
                   .toList());
       assertThat(namespace.usage())
           .isEqualTo(Result.ok(new VolumeUsage(model.nodes.size(), model.usedBytes())));
     }
 
-    private void sameEntries(Namespace namespace, long inode, ModelFileSystem.Node n) {
+    private void assertSameEntries(NamespaceReader namespace, long inode, ModelFileSystem.Node n) {
       Map<Name, Long> listed = new HashMap<>();
       long cookie = 0;
       boolean last = false;
@@ -356,15 +362,15 @@ class NamespaceModelTest {
           .isEqualTo(Result.ok(model.attributes(model.parentOf(inode))));
     }
 
-    private void onlyWhatIsNeeded() {
-      assertThat(committed.table(Table.INODE)).hasSize(model.nodes.size());
-      assertThat(committed.table(Table.DENTRY))
+    private void assertNoLeakedRecords() {
+      assertThat(committed.table(NamespaceTable.INODE)).hasSize(model.nodes.size());
+      assertThat(committed.table(NamespaceTable.DENTRY))
           .hasSize(model.nodes.values().stream().mapToInt(n -> n.entries.size()).sum());
-      assertThat(committed.table(Table.XATTR))
+      assertThat(committed.table(NamespaceTable.XATTR))
           .hasSize(model.nodes.values().stream().mapToInt(n -> n.xattrs.size()).sum());
-      assertThat(committed.table(Table.ORPHAN)).hasSize(model.orphans().size());
-      assertThat(committed.table(Table.GARBAGE)).hasSize(model.garbage.size());
-      assertThat(committed.table(Table.HEAD)).hasSize(1);
+      assertThat(committed.table(NamespaceTable.ORPHAN)).hasSize(model.orphans().size());
+      assertThat(committed.table(NamespaceTable.GARBAGE)).hasSize(model.garbage.size());
+      assertThat(committed.table(NamespaceTable.HEAD)).hasSize(1);
     }
   }
 }

@@ -11,65 +11,66 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a directory's replica count for new files. */
 final class NewFileReplicasTest {
-  private final SmallVolume volume = new SmallVolume();
+  private final NamespaceFixture volume = new NamespaceFixture();
 
   private long makeDirectory(long parent, String name) {
-    return volume.done(n -> n.makeDirectory(parent, Name.of(name), 0755, Caller.ROOT)).inode();
+    return volume.commit(n -> n.makeDirectory(parent, Name.of(name), 0755, Caller.ROOT)).inode();
   }
 
   /** Creates a file in the directory, and returns the replica count requested for it. */
-  private int wantedIn(long directory) {
+  private int replicasOfNewFile(long directory) {
     String name = "file" + volume.now().seconds();
-    volume.done(n -> n.createFile(directory, Name.of(name), 0644, Caller.ROOT, true));
-    return volume.wanted();
+    volume.commit(n -> n.createFile(directory, Name.of(name), 0644, Caller.ROOT, true));
+    return volume.requestedReplicas();
   }
 
   private void set(long inode, int replicas) {
-    volume.done(n -> n.setAttributes(inode, AttributeChange.NONE.withNewFileReplicas(replicas)));
+    volume.commit(n -> n.setAttributes(inode, AttributeChange.NONE.withNewFileReplicas(replicas)));
   }
 
   @Test
-  void filesAndDirectoriesInheritThem() {
-    long before = makeDirectory(SmallVolume.ROOT, "before");
-    assertThat(wantedIn(SmallVolume.ROOT)).isZero();
+  void filesAndDirectoriesInheritReplicaCount() {
+    long before = makeDirectory(NamespaceFixture.ROOT, "before");
+    assertThat(replicasOfNewFile(NamespaceFixture.ROOT)).isZero();
 
-    set(SmallVolume.ROOT, 3);
-    long after = makeDirectory(SmallVolume.ROOT, "after");
+    set(NamespaceFixture.ROOT, 3);
+    long after = makeDirectory(NamespaceFixture.ROOT, "after");
     long below = makeDirectory(after, "below");
     set(after, 1);
 
-    assertThat(wantedIn(SmallVolume.ROOT)).isEqualTo(3);
-    assertThat(wantedIn(before)).isZero();
-    assertThat(wantedIn(after)).isEqualTo(1);
-    assertThat(wantedIn(below)).isEqualTo(3);
+    assertThat(replicasOfNewFile(NamespaceFixture.ROOT)).isEqualTo(3);
+    assertThat(replicasOfNewFile(before)).isZero();
+    assertThat(replicasOfNewFile(after)).isEqualTo(1);
+    assertThat(replicasOfNewFile(below)).isEqualTo(3);
     assertThat(volume.namespace().describe(below).orThrow().newFileReplicas()).isEqualTo(3);
   }
 
   @Test
-  void otherChangesKeepThem() {
-    long directory = makeDirectory(SmallVolume.ROOT, "d");
-    long other = makeDirectory(SmallVolume.ROOT, "other");
+  void otherChangesKeepReplicaCount() {
+    long directory = makeDirectory(NamespaceFixture.ROOT, "d");
+    long other = makeDirectory(NamespaceFixture.ROOT, "other");
     set(directory, 3);
 
-    volume.done(n -> n.setAttributes(directory, AttributeChange.NONE.withMode(0700)));
-    volume.done(
-        n -> n.rename(SmallVolume.ROOT, Name.of("d"), other, Name.of("e"), RenameMode.REPLACE));
+    volume.commit(n -> n.setAttributes(directory, AttributeChange.NONE.withMode(0700)));
+    volume.commit(
+        n ->
+            n.rename(NamespaceFixture.ROOT, Name.of("d"), other, Name.of("e"), RenameMode.REPLACE));
 
-    assertThat(wantedIn(directory)).isEqualTo(3);
+    assertThat(replicasOfNewFile(directory)).isEqualTo(3);
   }
 
   @Test
-  void impossibleOnesAreRefused() {
+  void invalidReplicaCountsAreRefused() {
     long file = volume.file("f");
 
-    volume.refused(
+    volume.assertRefused(
         Errno.EINVAL, n -> n.setAttributes(file, AttributeChange.NONE.withNewFileReplicas(3)));
     for (int replicas : new int[] {-1, 8}) {
-      volume.refused(
+      volume.assertRefused(
           Errno.EINVAL,
           n ->
               n.setAttributes(
-                  SmallVolume.ROOT, AttributeChange.NONE.withNewFileReplicas(replicas)));
+                  NamespaceFixture.ROOT, AttributeChange.NONE.withNewFileReplicas(replicas)));
     }
   }
 }

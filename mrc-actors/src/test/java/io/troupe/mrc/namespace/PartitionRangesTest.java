@@ -96,18 +96,18 @@ class PartitionRangesTest {
   }
 
   @Property(tries = 200)
-  void whatAPartitionChangesIsItsOwn(@ForAll("workload") List<Op> workload) {
-    MapRecords committed = new MapRecords();
+  void partitionWritesOnlyItsOwnRanges(@ForAll("workload") List<Op> workload) {
+    InMemoryMetadataRecords committed = new InMemoryMetadataRecords();
     for (PartitionId partition : PARTITIONS) {
-      Overlay overlay = new Overlay(committed);
+      BatchOverlay overlay = new BatchOverlay(committed);
       begin(partition, overlay);
       check(partition, overlay);
       committed.commit(overlay);
     }
     for (Op op : workload) {
       PartitionId partition = PARTITIONS.get(op.partition());
-      Overlay overlay = new Overlay(committed);
-      Optional<Head> head = new Tree(partition, committed).head();
+      BatchOverlay overlay = new BatchOverlay(committed);
+      Optional<PartitionHeader> head = new PartitionTableReader(partition, committed).head();
       if (head.isEmpty()) {
         begin(partition, overlay);
       } else if (head.get().removing()) {
@@ -120,7 +120,7 @@ class PartitionRangesTest {
     }
   }
 
-  private static void check(PartitionId partition, Overlay overlay) {
+  private static void check(PartitionId partition, BatchOverlay overlay) {
     overlay.forEach(
         (table, key, value) -> {
           List<PartitionId> owners =
@@ -137,14 +137,14 @@ class PartitionRangesTest {
   }
 
   /** Creates a header, and a directory with the partition's first inode number. */
-  private static void begin(PartitionId partition, Overlay overlay) {
+  private static void begin(PartitionId partition, BatchOverlay overlay) {
     if (partition.number() == 0) {
-      new NamespaceChange(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS))
+      new NamespaceWriter(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS))
           .initialize(POLICY)
           .orThrow();
       return;
     }
-    TreeChange tree = new TreeChange(partition, overlay);
+    PartitionTableWriter tree = new PartitionTableWriter(partition, overlay);
     FileTime t = FileTime.EPOCH;
     long inode = top(partition);
     Attributes directory =
@@ -156,7 +156,7 @@ class PartitionRangesTest {
             OptionalLong.empty(),
             Optional.empty(),
             Optional.empty()));
-    tree.put(new Head(POLICY, 2, 1, 0, false, false));
+    tree.put(new PartitionHeader(POLICY, 2, 1, 0, false, false));
   }
 
   private static long top(PartitionId partition) {
@@ -164,28 +164,28 @@ class PartitionRangesTest {
   }
 
   /** Picks one of the partition's inodes. */
-  private static long pick(PartitionId partition, Overlay overlay, int place) {
-    Keys keys = new Keys(partition.volume());
+  private static long pick(PartitionId partition, BatchOverlay overlay, int place) {
+    NamespaceKeys keys = new NamespaceKeys(partition.volume());
     List<Long> found = new ArrayList<>();
     overlay.scan(
-        Table.INODE,
+        NamespaceTable.INODE,
         keys.firstOf(partition),
         keys.endOf(partition),
-        (key, value) -> found.add(Keys.inodeIn(key)));
+        (key, value) -> found.add(NamespaceKeys.inodeIn(key)));
     return found.isEmpty() ? top(partition) : found.get(place % found.size());
   }
 
   /** Continues a removal, which excludes other changes and ends by deleting the header. */
-  private static void remove(PartitionId partition, Overlay overlay, int more) {
-    var n = new NamespaceChange(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS));
+  private static void remove(PartitionId partition, BatchOverlay overlay, int more) {
+    var n = new NamespaceWriter(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS));
     if (!n.destroyStep(1 + more)) {
       n.removeHead();
     }
   }
 
-  private static void step(PartitionId partition, Overlay overlay, Op op) {
+  private static void step(PartitionId partition, BatchOverlay overlay, Op op) {
     FileTime now = new FileTime(1_000 + op.x(), 0);
-    var n = new NamespaceChange(partition, overlay, now, i -> Result.ok(XLOCS));
+    var n = new NamespaceWriter(partition, overlay, now, i -> Result.ok(XLOCS));
     long x = pick(partition, overlay, op.x());
     long y = pick(partition, overlay, op.y());
     Name name = NAMES.get(op.name());
@@ -204,16 +204,16 @@ class PartitionRangesTest {
           case SET_XATTR -> n.setXattr(x, name, new byte[] {1}, XattrMode.SET);
           case REMOVE_XATTR -> n.removeXattr(x, name);
           case HAND -> {
-            n.markHanded(x);
+            n.markEntityCountsOpens(x);
             yield x;
           }
           case RELEASE -> n.releaseOrphan(x);
           case ONCE ->
-              n.once(
+              n.applyOnce(
                   new Attempt(id, op.y() > 2),
-                  Replay.ATTRIBUTES,
+                  ReplyCacheCodec.ATTRIBUTES,
                   change -> change.makeDirectory(x, name, 0755, Caller.ROOT));
-          case FORGET -> n.forgetOutcomes(Optional.empty(), 1_003, 2);
+          case FORGET -> n.expireOutcomes(Optional.empty(), 1_003, 2);
           case REMOVE_GARBAGE -> {
             n.removeGarbage(x);
             yield x;

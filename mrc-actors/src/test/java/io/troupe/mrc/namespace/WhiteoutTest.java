@@ -1,6 +1,6 @@
 package io.troupe.mrc.namespace;
 
-import static io.troupe.mrc.namespace.SmallVolume.ROOT;
+import static io.troupe.mrc.namespace.NamespaceFixture.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
@@ -15,11 +15,11 @@ class WhiteoutTest {
   private static final Name OLD = Name.of("old");
   private static final Name NEW = Name.of("new");
 
-  private final SmallVolume volume = new SmallVolume();
+  private final NamespaceFixture volume = new NamespaceFixture();
   private final long moved = volume.file("old");
 
   private void rename(Name from, Name to, RenameMode mode) {
-    volume.done(n -> n.rename(ROOT, from, ROOT, to, mode));
+    volume.commit(n -> n.rename(ROOT, from, ROOT, to, mode));
   }
 
   private Attributes at(Name name) {
@@ -33,7 +33,7 @@ class WhiteoutTest {
   }
 
   @Test
-  void standsInTheOldPlace() {
+  void whiteoutReplacesSourceEntry() {
     rename(OLD, NEW, RenameMode.WHITEOUT);
 
     assertThat(at(NEW).inode()).isEqualTo(moved);
@@ -44,7 +44,7 @@ class WhiteoutTest {
   @Test
   void replacesAsAnyRenameDoes() {
     volume.file("new");
-    volume.refused(
+    volume.assertRefused(
         Errno.EEXIST, n -> n.rename(ROOT, OLD, ROOT, NEW, RenameMode.NO_REPLACE_WHITEOUT));
 
     rename(OLD, NEW, RenameMode.WHITEOUT);
@@ -56,11 +56,11 @@ class WhiteoutTest {
   }
 
   @Test
-  void aDirectoryLeavesOneToo() {
+  void directoryRenameLeavesWhiteout() {
     long directory = volume.directory("d");
     long other = volume.directory("other");
 
-    volume.done(n -> n.rename(ROOT, Name.of("d"), other, NEW, RenameMode.NO_REPLACE_WHITEOUT));
+    volume.commit(n -> n.rename(ROOT, Name.of("d"), other, NEW, RenameMode.NO_REPLACE_WHITEOUT));
 
     assertThat(volume.namespace().lookup(other, NEW).orThrow().inode()).isEqualTo(directory);
     assertWhiteout(Name.of("d"));

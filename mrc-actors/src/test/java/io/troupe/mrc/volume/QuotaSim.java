@@ -26,8 +26,8 @@ import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.namespace.Namespace;
-import io.troupe.mrc.namespace.Table;
+import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.NamespaceTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Simulates one user's writers, which fill and free a quota across several real {@link
- * ServedPartition}s. Messages are lost, duplicated and delayed, and power failures lose unsynced
+ * PartitionServer}s. Messages are lost, duplicated and delayed, and power failures lose unsynced
  * commits. Usage must never exceed the limit, and in the end the whole quota must be usable.
  */
 final class QuotaSim {
@@ -50,10 +50,10 @@ final class QuotaSim {
   private static final Amount LIMIT = new Amount(1_000, 20);
   private static final int WRITERS = 5;
   private static final int FAULTS_MILLIS = 4_000;
-  private static final int FORGOTTEN_MILLIS = 11 * 60_000;
+  private static final int EXPIRY_MILLIS = 11 * 60_000;
 
   /** A deliberate bug that the simulation must detect. */
-  enum Flaw {
+  enum QuotaMutant {
     NONE,
     /** A power failure may lose the record of a quota transfer. */
     SYNCS_NOTHING,
@@ -64,18 +64,18 @@ final class QuotaSim {
   }
 
   private final Random random;
-  private final Flaw flaw;
-  private final SimPartitions cluster;
+  private final QuotaMutant mutant;
+  private final SimPartitionedVolume cluster;
   private final List<Long> directories = new ArrayList<>();
   private int busy;
 
-  QuotaSim(long seed, Flaw flaw) {
+  QuotaSim(long seed, QuotaMutant mutant) {
     this.random = new Random(seed);
-    this.flaw = flaw;
-    this.cluster = new SimPartitions(random, 1 + random.nextInt(4), Protocol.NEWEST);
-    cluster.syncs = flaw != Flaw.SYNCS_NOTHING;
+    this.mutant = mutant;
+    this.cluster = new SimPartitionedVolume(random, 1 + random.nextInt(4), Protocol.NEWEST);
+    cluster.syncs = mutant != QuotaMutant.SYNCS_NOTHING;
     cluster.drops =
-        asked -> flaw == Flaw.COLLECTS_NOTHING && asked instanceof VolumeCommand.Collect;
+        asked -> mutant == QuotaMutant.COLLECTS_NOTHING && asked instanceof VolumeCommand.Collect;
     cluster.invariant =
         () -> assertThat(used().atMost(LIMIT)).as("within the limit").isEqualTo(used());
   }
@@ -85,7 +85,7 @@ final class QuotaSim {
     for (int i = 0; i < WRITERS; i++) {
       long directory =
           cluster
-              .<Attributes>now(
+              .<Attributes>askAndWait(
                   0,
                   r ->
                       new VolumeCommand.MakeDirectory(
@@ -95,7 +95,7 @@ final class QuotaSim {
       directories.add(directory);
       files.add(
           cluster
-              .<Attributes>now(
+              .<Attributes>askAndWait(
                   directory,
                   r ->
                       new VolumeCommand.MakeNode(
@@ -103,10 +103,10 @@ final class QuotaSim {
               .orThrow()
               .inode());
     }
-    for (SimPartitions.Node node : cluster.nodes.reversed()) {
+    for (SimPartitionedVolume.Node node : cluster.nodes.reversed()) {
       assertThat(
               cluster
-                  .<Boolean>now(
+                  .<Boolean>askAndWait(
                       (long) node.id.number() << PartitionId.INODE_BITS,
                       r -> new VolumeCommand.SetQuota(ACCOUNT, LIMIT, r))
                   .orThrow())
@@ -116,10 +116,10 @@ final class QuotaSim {
     busy = WRITERS;
     IntStream.range(0, WRITERS).forEach(i -> new Writer(directories.get(i), files.get(i)).next());
     cluster.faults();
-    cluster.runUntil(() -> busy == 0 && cluster.now > cluster.faultsEnd + FORGOTTEN_MILLIS);
+    cluster.runUntil(() -> busy == 0 && cluster.now > cluster.faultsEnd + EXPIRY_MILLIS);
 
     if (random.nextBoolean() && used().files() < LIMIT.files()) {
-      giveAway(cluster.any(directories), files);
+      chownRemainingBytes(cluster.any(directories), files);
     }
     fill(cluster.any(directories), cluster.any(files));
 
@@ -127,10 +127,10 @@ final class QuotaSim {
   }
 
   /** Consumes all remaining bytes through a chown, which the other partitions must learn of. */
-  private void giveAway(long directory, List<Long> files) {
+  private void chownRemainingBytes(long directory, List<Long> files) {
     long gift =
         cluster
-            .<Attributes>now(
+            .<Attributes>askAndWait(
                 directory,
                 r ->
                     new VolumeCommand.MakeNode(
@@ -139,31 +139,31 @@ final class QuotaSim {
             .inode();
     truncate(gift, LIMIT.bytes() - used().bytes()).orThrow();
     cluster
-        .<Attributes>now(
+        .<Attributes>askAndWait(
             gift,
             r -> new VolumeCommand.SetAttributes(gift, AttributeChange.NONE.withUid(USER.uid()), r))
         .orThrow();
     if (random.nextBoolean()) {
-      cluster.<Done>now(gift, VolumeCommand.Sync::new).orThrow();
+      cluster.<Done>askAndWait(gift, VolumeCommand.Sync::new).orThrow();
       cluster.node(gift).losePower();
     }
     long settled = cluster.now + 1_000;
     cluster.runUntil(() -> cluster.now > settled);
-    files.forEach(file -> isOverQuota(truncate(file, size(file) + 1)));
+    files.forEach(file -> assertOverQuota(truncate(file, size(file) + 1)));
   }
 
   /** Includes the preallocated length. */
   private long size(long file) {
-    Namespace records = cluster.node(file).namespace();
+    NamespaceReader records = cluster.node(file).namespace();
     return records.quotas().chargedBytes(records.attributes(file).orThrow());
   }
 
   private Result<FileDescription> truncate(long file, long size) {
-    return cluster.now(
+    return cluster.askAndWait(
         file, r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r));
   }
 
-  private static void isOverQuota(Result<?> result) {
+  private static void assertOverQuota(Result<?> result) {
     assertThat(result)
         .isInstanceOfSatisfying(
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EDQUOT));
@@ -172,11 +172,11 @@ final class QuotaSim {
   private void fill(long directory, long file) {
     Amount left = LIMIT.minus(used());
     for (int i = 0; i < left.files(); i++) {
-      cluster.<Attributes>now(directory, r -> fifo(directory, cluster.name(), r)).orThrow();
+      cluster.<Attributes>askAndWait(directory, r -> fifo(directory, cluster.name(), r)).orThrow();
     }
     truncate(file, size(file) + left.bytes()).orThrow();
     for (long each : directories) {
-      isOverQuota(cluster.<Attributes>now(each, r -> fifo(each, cluster.name(), r)));
+      assertOverQuota(cluster.<Attributes>askAndWait(each, r -> fifo(each, cluster.name(), r)));
     }
   }
 
@@ -188,9 +188,9 @@ final class QuotaSim {
   /** Sums the usage from the inodes, and checks it against the partitions' balances. */
   private Amount used() {
     Amount all = Amount.NONE;
-    for (SimPartitions.Node node : cluster.nodes) {
+    for (SimPartitionedVolume.Node node : cluster.nodes) {
       Amount here =
-          node.records.table(Table.INODE).keySet().stream()
+          node.records.table(NamespaceTable.INODE).keySet().stream()
               .map(key -> node.namespace().attributes(ByteBuffer.wrap(key).getLong(16)).orThrow())
               .filter(a -> a.uid() == USER.uid())
               .map(a -> new Amount(node.namespace().quotas().chargedBytes(a), 1))
@@ -266,7 +266,8 @@ final class QuotaSim {
           directory,
           r -> new VolumeCommand.Allow(holder, 1, directory, scope, wanted, r),
           given -> {
-            if (!given.equals(Result.ok(wanted)) && flaw != Flaw.DEFERS_WITHOUT_ALLOWANCE) {
+            if (!given.equals(Result.ok(wanted))
+                && mutant != QuotaMutant.DEFERS_WITHOUT_ALLOWANCE) {
               giveBack.run();
               return;
             }
@@ -297,24 +298,24 @@ final class QuotaSim {
                   FileType.REGULAR.bits(),
                   0,
                   USER,
-                  Optional.of(SimPartitions.XLOCS),
+                  Optional.of(SimPartitionedVolume.XLOCS),
                   Optional.empty()),
               new Deferred.Vouch(at, new VolumeCommand.Writer(inode, id, 1), bytes),
               new Deferred.ReportSize(at, inode, 0, random.nextLong(bytes + 1), at, false));
-      return () -> handOver(holder, changes, then);
+      return () -> flush(holder, changes, then);
     }
 
-    private void handOver(long holder, List<Deferred> changes, Runnable then) {
+    private void flush(long holder, List<Deferred> changes, Runnable then) {
       cluster.<Taken>ask(
           directory,
           r ->
               new VolumeCommand.HandOver(
-                  holder, 1, changes, List.of(), SimRefs.session("mount"), r),
+                  holder, 1, changes, List.of(), SimActorRefs.session("mount"), r),
           taken -> {
             if (taken instanceof Result.Ok<Taken>) {
               then.run();
             } else {
-              handOver(holder, changes, then);
+              flush(holder, changes, then);
             }
           });
     }
@@ -325,7 +326,7 @@ final class QuotaSim {
           cluster.node(file).namespace().attributes(file).orThrow().sizeBytes()
               + 1
               + random.nextInt(150);
-      long incarnation = cluster.node(file).life.incarnation.number();
+      long incarnation = cluster.node(file).process.incarnation.number();
       VolumeCommand.Writer asking = new VolumeCommand.Writer(file, id, ++number);
       long spare = random.nextInt(300);
       cluster.<Voucher>ask(
@@ -356,8 +357,8 @@ final class QuotaSim {
                   attempt,
                   new VolumeCommand.ReportSize(
                       file, voucher.truncateEpoch(), size, FileTime.EPOCH, false, r)),
-          told -> {
-            if (told instanceof Result.Ok<Attributes>) {
+          reported -> {
+            if (reported instanceof Result.Ok<Attributes>) {
               cluster.<Done>ask(
                   file,
                   r -> new VolumeCommand.ReturnVoucher(returning, size, r),
@@ -366,7 +367,7 @@ final class QuotaSim {
               cluster.after(
                   random.nextInt(50),
                   () -> {
-                    if (cluster.node(file).life.incarnation.number() == incarnation
+                    if (cluster.node(file).process.incarnation.number() == incarnation
                         && cluster.node(file).namespace().attributes(file).orThrow().truncateEpoch()
                             == voucher.truncateEpoch()) {
                       report(voucher, size, incarnation);

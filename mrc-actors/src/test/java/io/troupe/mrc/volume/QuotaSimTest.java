@@ -2,7 +2,7 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.SeededSimulationRunner;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -13,12 +13,13 @@ final class QuotaSimTest {
 
   @Test
   void writersGetAllOfAQuotaAndNoMore() {
-    Seeds.each(SEEDS, seed -> new QuotaSim(seed, QuotaSim.Flaw.NONE).run());
+    SeededSimulationRunner.each(SEEDS, seed -> new QuotaSim(seed, QuotaSim.QuotaMutant.NONE).run());
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void missesWhatIsLeftOut(QuotaSim.Flaw flaw) {
-    assertThat(Seeds.anyFails(SEEDS, seed -> new QuotaSim(seed, flaw).run())).isTrue();
+  void detectsEachMutant(QuotaSim.QuotaMutant mutant) {
+    assertThat(SeededSimulationRunner.anyFails(SEEDS, seed -> new QuotaSim(seed, mutant).run()))
+        .isTrue();
   }
 }

@@ -37,7 +37,8 @@ final class QuotasAndAuditTest {
   private static final Name F = Name.of("f");
   private static final Name G = Name.of("g");
 
-  private final SimPartitions cluster = new SimPartitions(new Random(1), 2, Protocol.NEWEST);
+  private final SimPartitionedVolume cluster =
+      new SimPartitionedVolume(new Random(1), 2, Protocol.NEWEST);
 
   private static String outcome(Result<?> result) {
     return result instanceof Result.Failed<?> f ? f.errno().name() : "ok";
@@ -48,14 +49,14 @@ final class QuotasAndAuditTest {
     return cluster.node(inode).namespace().attributes(inode).orThrow();
   }
 
-  private void enclose(long tree, long file, FileTime ctime) {
+  private void markSubtree(long tree, long file, FileTime ctime) {
     for (long inode : List.of(tree, file)) {
       cluster
-          .<Integer>now(inode, r -> new VolumeCommand.Enclose(tree, 0, List.of(inode), r))
+          .<Integer>askAndWait(inode, r -> new VolumeCommand.Enclose(tree, 0, List.of(inode), r))
           .orThrow();
     }
     List<LinkCount> counts = List.of(new LinkCount(file, ctime, 1));
-    cluster.<Done>now(file, r -> new VolumeCommand.CountLinks(tree, counts, r)).orThrow();
+    cluster.<Done>askAndWait(file, r -> new VolumeCommand.CountLinks(tree, counts, r)).orThrow();
   }
 
   @ParameterizedTest
@@ -65,7 +66,7 @@ final class QuotasAndAuditTest {
     long outside = cluster.directoryIn(outsidePartition);
     long file = cluster.file(cluster.directoryIn(0), F);
     cluster.link(file, inside, F).orThrow();
-    enclose(inside, file, attributes(file).ctime());
+    markSubtree(inside, file, attributes(file).ctime());
 
     cluster.link(file, outside, G).orThrow();
     cluster.link(file, inside, G).orThrow();
@@ -74,7 +75,7 @@ final class QuotasAndAuditTest {
 
     cluster.file(inside, F);
     cluster
-        .<Done>now(
+        .<Done>askAndWait(
             inside, r -> new VolumeCommand.Rename(inside, F, inside, G, RenameMode.REPLACE, r))
         .orThrow();
     assertThat(attributes(file).trees()).isEmpty();
@@ -83,13 +84,13 @@ final class QuotasAndAuditTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
-  void anOutdatedCountOpensNoBoundary(int outsidePartition) {
+  void staleLinkCountAllowsNoCrossSubtreeLink(int outsidePartition) {
     long inside = cluster.directoryIn(0);
     long file = cluster.file(inside, F);
     FileTime counted = attributes(file).ctime();
     cluster.link(file, inside, G).orThrow();
 
-    enclose(inside, file, counted);
+    markSubtree(inside, file, counted);
 
     assertThat(outcome(cluster.link(file, cluster.directoryIn(outsidePartition), F)))
         .isEqualTo("EXDEV");
@@ -103,17 +104,17 @@ final class QuotasAndAuditTest {
     long written = cluster.file(cluster.directoryIn(writtenPartition), G);
     for (long inode : List.of(1L << PartitionId.INODE_BITS, 0L)) {
       cluster
-          .<Boolean>now(
+          .<Boolean>askAndWait(
               inode, r -> new VolumeCommand.SetQuota(Account.VOLUME, Amount.ofBytes(10), r))
           .orThrow();
     }
     cluster
-        .<FileDescription>now(
+        .<FileDescription>askAndWait(
             deleted, r -> new VolumeCommand.BeginTruncate(deleted, 10, Optional.empty(), 0, r))
         .orThrow();
     VolumeCommand.Writer writer = new VolumeCommand.Writer(written, 1, 1);
     Supplier<Result<Voucher>> write =
-        () -> cluster.now(written, r -> new VolumeCommand.Vouch(writer, 10, 0, r));
+        () -> cluster.askAndWait(written, r -> new VolumeCommand.Vouch(writer, 10, 0, r));
 
     cluster.unlink(directory, F);
 
@@ -133,12 +134,13 @@ final class QuotasAndAuditTest {
       Attempt attempt = new Attempt(new OperationId(new UUID(1, 1), 0, 1), i > 0);
       cluster
           .node(0)
-          .life
-          .served
-          .ask(
+          .process
+          .server
+          .handle(
               new VolumeCommand.Once(
                   attempt,
-                  new VolumeCommand.Link(file, FileId.ROOT_INODE, G, SimRefs.to(answers::add))));
+                  new VolumeCommand.Link(
+                      file, FileId.ROOT_INODE, G, SimActorRefs.to(answers::add))));
     }
     cluster.runFor(1_000);
 

@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import static io.troupe.mrc.volume.Asking.ROOT;
+import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.PartitionRecord;
@@ -18,7 +18,7 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.mrc.TestNode;
+import io.troupe.mrc.MrcNodeFixture;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,15 +40,15 @@ final class VolumeDurabilityTest {
   private static final UUID CLIENT = new UUID(8, 8);
 
   @TempDir static Path dir;
-  private static TestNode node;
+  private static MrcNodeFixture node;
 
-  private ServedVolume volume;
+  private VolumeEntityFixture volume;
   private long changes;
 
   @BeforeAll
   static void start() {
-    node = TestNode.start(dir, "lsm-journal.store.sync-interval = 1h");
-    node.online(ServedVolume.OSD);
+    node = MrcNodeFixture.start(dir, "lsm-journal.store.sync-interval = 1h");
+    node.online(VolumeEntityFixture.OSD);
   }
 
   @AfterAll
@@ -58,7 +58,7 @@ final class VolumeDurabilityTest {
 
   @BeforeEach
   void spawn() {
-    volume = ServedVolume.waiting(node, settings(MetadataDurability.INTERVAL));
+    volume = VolumeEntityFixture.waiting(node, settings(MetadataDurability.INTERVAL));
   }
 
   @AfterEach
@@ -66,16 +66,16 @@ final class VolumeDurabilityTest {
     volume.close();
   }
 
-  private static VolumeSettings settings(MetadataDurability durability) {
-    return ServedVolume.settings(100, 100, durability);
+  private static MrcSettings settings(MetadataDurability durability) {
+    return VolumeEntityFixture.settings(100, 100, durability);
   }
 
   private void serve(MetadataDurability durability) {
     volume.close();
-    volume = ServedVolume.serving(node, settings(durability));
+    volume = VolumeEntityFixture.serving(node, settings(durability));
   }
 
-  private void serveAgain(MetadataDurability durability) {
+  private void restartWith(MetadataDurability durability) {
     volume.restart(settings(durability));
     volume.initialize();
   }
@@ -89,7 +89,7 @@ final class VolumeDurabilityTest {
   }
 
   private void sync() {
-    volume.<Done>done(VolumeCommand.Sync::new);
+    volume.<Done>askOk(VolumeCommand.Sync::new);
   }
 
   private static VolumeCommand.ReportSize report(
@@ -98,21 +98,21 @@ final class VolumeDurabilityTest {
   }
 
   @Test
-  void changesAtAnIntervalAreAnsweredWithoutASync() {
+  void intervalModeRepliesWithoutSync() {
     serve(MetadataDurability.INTERVAL);
     long file = volume.file("first"); // triggers the skip of inode numbers
     long before = syncs();
 
     volume.file("a");
-    volume.<Attributes>done(r -> report(file, 10, r));
-    volume.<Done>done(r -> new VolumeCommand.Unlink(ROOT, Name.of("a"), r));
+    volume.<Attributes>askOk(r -> report(file, 10, r));
+    volume.<Done>askOk(r -> new VolumeCommand.Unlink(ROOT, Name.of("a"), r));
 
     assertThat(syncs()).isEqualTo(before);
     assertThat(volume.lookup("first")).isInstanceOf(Result.Ok.class);
   }
 
   @Test
-  void aSyncIsOneCommitHoweverMuchIsBeforeItAndNoneWhereNothingIs() {
+  void syncCostsOneCommitOrNoneIfAlreadyDurable() {
     serve(MetadataDurability.INTERVAL);
     for (int i = 0; i < 5; i++) {
       volume.file("f" + i);
@@ -140,11 +140,11 @@ final class VolumeDurabilityTest {
     TestProbe<Result<CreatedFile>> made = node.probe();
     TestProbe<Result<Done>> synced = node.probe();
 
-    volume.tell(Asking.create("a", made.ref()));
-    volume.tell(Asking.create("b", made.ref()));
+    volume.tell(BlockingVolumeClient.create("a", made.ref()));
+    volume.tell(BlockingVolumeClient.create("b", made.ref()));
     volume.tell(new VolumeCommand.Sync(synced.ref()));
 
-    assertThat(synced.receiveMessage(TestNode.LIMIT)).isEqualTo(Result.ok(Done.DONE));
+    assertThat(synced.receiveMessage(MrcNodeFixture.TIMEOUT)).isEqualTo(Result.ok(Done.DONE));
     assertThat(syncs()).isEqualTo(syncs + 1);
     assertThat(made.receiveSeveralMessages(2, Duration.ZERO)).hasSize(2);
   }
@@ -155,7 +155,7 @@ final class VolumeDurabilityTest {
     long file = volume.file("f");
     long syncs = syncs();
 
-    volume.<Attributes>done(
+    volume.<Attributes>askOk(
         r ->
             new VolumeCommand.Once(
                 new Attempt(new OperationId(CLIENT, 1, 1), false),
@@ -164,34 +164,34 @@ final class VolumeDurabilityTest {
 
     // The report changes nothing, but earlier commits must still be synced.
     volume.file("g");
-    volume.<Attributes>done(r -> new VolumeCommand.Durable(report(file, 10, r)));
+    volume.<Attributes>askOk(r -> new VolumeCommand.Durable(report(file, 10, r)));
     assertThat(syncs()).isEqualTo(syncs + 2);
   }
 
   @Test
-  void whatOsdsActOnIsSynced() {
+  void changesAreSyncedBeforeOsdsActOnThem() {
     serve(MetadataDurability.INTERVAL);
     long file = volume.file("f");
     long syncs = syncs();
 
     FileDescription cut =
-        volume.<FileDescription>done(
+        volume.<FileDescription>askOk(
             r -> new VolumeCommand.BeginTruncate(file, 0, Optional.empty(), 0, r));
     assertThat(syncs()).isEqualTo(syncs + 1);
-    volume.<Attributes>done(
+    volume.<Attributes>askOk(
         r -> new VolumeCommand.EndTruncate(file, cut.attributes().truncateEpoch(), r));
     assertThat(syncs()).isEqualTo(syncs + 1);
 
-    volume.<Done>done(r -> new VolumeCommand.Unlink(ROOT, Name.of("f"), r));
+    volume.<Done>askOk(r -> new VolumeCommand.Unlink(ROOT, Name.of("f"), r));
     assertThat(syncs()).isEqualTo(syncs + 1);
     volume
-        .around()
+        .probes()
         .replicas
         .awaitAssert(
-            TestNode.LIMIT,
+            MrcNodeFixture.TIMEOUT,
             () -> {
-              node.pass(Reaper.COLLECTING);
-              return volume.around().replicas.receiveMessage(Duration.ofMillis(50));
+              node.advanceTime(DeletedFileReaper.BATCH_DELAY);
+              return volume.probes().replicas.receiveMessage(Duration.ofMillis(50));
             });
     assertThat(syncs()).isEqualTo(syncs + 2);
   }
@@ -201,41 +201,41 @@ final class VolumeDurabilityTest {
     serve(MetadataDurability.INTERVAL);
     long first = volume.file("a");
 
-    serveAgain(MetadataDurability.INTERVAL);
+    restartWith(MetadataDurability.INTERVAL);
     long second = volume.file("b");
     assertThat(second).isGreaterThan(first + 1_000_000);
     assertThat(volume.file("c")).isEqualTo(second + 1);
 
     // The last numbers may have been lost before the setting was changed; later ones are not.
-    serveAgain(MetadataDurability.ALWAYS);
+    restartWith(MetadataDurability.ALWAYS);
     long third = volume.file("d");
     assertThat(third).isGreaterThan(second + 1_000_000);
-    serveAgain(MetadataDurability.ALWAYS);
+    restartWith(MetadataDurability.ALWAYS);
     assertThat(volume.file("e")).isEqualTo(third + 1);
   }
 
   @Test
-  void numbersArePassedOverOnTheDiskBeforeAnyIsGivenAway() {
+  void inodeSkipIsSyncedBeforeAnyAllocation() {
     serve(MetadataDurability.INTERVAL);
     sync();
     long syncs = syncs();
 
     // The repeated Initialize is the first batch, and carries the skip.
-    serveAgain(MetadataDurability.INTERVAL);
+    restartWith(MetadataDurability.INTERVAL);
     assertThat(syncs()).isEqualTo(syncs + 1);
     volume.file("a");
     assertThat(syncs()).isEqualTo(syncs + 1);
   }
 
   @Test
-  void everyChangeIsSyncedWhereThatIsTheSettingAndASyncCostsNothing() {
+  void alwaysModeSyncsEveryChangeAndMakesSyncFree() {
     serve(MetadataDurability.ALWAYS);
     long first = volume.file("a");
     long syncs = syncs();
     long commits = commits();
 
     assertThat(volume.file("b")).isEqualTo(first + 1);
-    volume.<Attributes>done(r -> report(first, 10, r));
+    volume.<Attributes>askOk(r -> report(first, 10, r));
     assertThat(syncs()).isEqualTo(syncs + 2);
     assertThat(commits()).isEqualTo(commits + 2);
 
@@ -243,29 +243,30 @@ final class VolumeDurabilityTest {
     assertThat(syncs()).isEqualTo(syncs + 2);
     assertThat(commits()).isEqualTo(commits + 2);
 
-    serveAgain(MetadataDurability.ALWAYS);
+    restartWith(MetadataDurability.ALWAYS);
     assertThat(commits()).isEqualTo(commits + 2);
     assertThat(volume.file("c")).isEqualTo(first + 2);
   }
 
   /** Publishes a policy, which the Volume reads at its next lease renewal. */
-  private void directorySays(VolumePolicy policy) {
-    node.show(
+  private void publishPolicy(VolumePolicy policy) {
+    node.publish(
         new VolumeRecord(
             volume.partition().volume(),
             "v",
             policy,
-            List.of(PartitionRecord.first(List.of(TestNode.SELF))),
+            List.of(PartitionRecord.first(List.of(MrcNodeFixture.SELF))),
             VolumeRecord.State.ACTIVE));
-    node.pass(ServedVolume.LEASE.dividedBy(3));
-    volume.<Incarnation>done(VolumeCommand.GetIncarnation::new);
+    node.advanceTime(VolumeEntityFixture.LEASE.dividedBy(3));
+    volume.<Incarnation>askOk(VolumeCommand.GetIncarnation::new);
   }
 
   /** Returns the number of syncs for a change from a client with this durability setting. */
-  private long syncsOfAChange(long file, Optional<MetadataDurability> said) {
+  private long syncsOfAChange(long file, Optional<MetadataDurability> clientDurability) {
     long before = syncs();
-    Attempt attempt = new Attempt(new OperationId(CLIENT, 2, ++changes), false, 0, 0, said);
-    volume.<Attributes>done(r -> new VolumeCommand.Once(attempt, report(file, changes, r)));
+    Attempt attempt =
+        new Attempt(new OperationId(CLIENT, 2, ++changes), false, 0, 0, clientDurability);
+    volume.<Attributes>askOk(r -> new VolumeCommand.Once(attempt, report(file, changes, r)));
     return syncs() - before;
   }
 
@@ -278,7 +279,7 @@ final class VolumeDurabilityTest {
         .as("of a client that hears of it first")
         .isOne();
 
-    directorySays(ServedVolume.POLICY.with(MetadataDurability.ALWAYS));
+    publishPolicy(VolumeEntityFixture.POLICY.with(MetadataDurability.ALWAYS));
     volume.file("g");
 
     assertThat(syncsOfAChange(file, Optional.of(MetadataDurability.INTERVAL)))
@@ -291,14 +292,14 @@ final class VolumeDurabilityTest {
     serve(MetadataDurability.ALWAYS);
     long file = volume.file("f");
 
-    directorySays(ServedVolume.POLICY.with(MetadataDurability.INTERVAL));
+    publishPolicy(VolumeEntityFixture.POLICY.with(MetadataDurability.INTERVAL));
 
     Optional<MetadataDurability> knows = Optional.of(MetadataDurability.INTERVAL);
     assertThat(syncsOfAChange(file, knows)).as("notes that numbers may be lost").isOne();
     assertThat(syncsOfAChange(file, knows)).isZero();
     assertThat(syncsOfAChange(file, Optional.of(MetadataDurability.ALWAYS))).isOne();
     assertThat(syncsOfAChange(file, Optional.empty())).as("of an earlier version").isOne();
-    serveAgain(MetadataDurability.ALWAYS);
+    restartWith(MetadataDurability.ALWAYS);
     assertThat(volume.file("g")).isGreaterThan(file + 1_000_000);
   }
 }

@@ -1,7 +1,7 @@
 package io.troupe.mrc.volume;
 
-import static io.troupe.mrc.volume.Asking.ROOT;
-import static io.troupe.mrc.volume.Asking.failed;
+import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
+import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Done;
@@ -31,7 +31,7 @@ import io.troupe.lsm.Durability;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.mrc.TestNode;
+import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.file.FileEntity;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,14 +59,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** The Volume entity over a real journal. */
 final class VolumeEntityTest {
   private static final int MAX_PENDING = 80;
-  private static final VolumeSettings SETTINGS =
-      ServedVolume.settings(MAX_PENDING, 100, MetadataDurability.ALWAYS);
+  private static final MrcSettings SETTINGS =
+      VolumeEntityFixture.settings(MAX_PENDING, 100, MetadataDurability.ALWAYS);
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
-  private static TestNode node;
+  private static MrcNodeFixture node;
 
-  private ServedVolume volume;
+  private VolumeEntityFixture volume;
 
   /** The number of upcoming commits that fail, by persistence id. */
   private static final Map<String, AtomicInteger> FAILING = new ConcurrentHashMap<>();
@@ -93,8 +93,8 @@ final class VolumeEntityTest {
 
   @BeforeAll
   static void start() {
-    node = TestNode.start(dir, "lsm-journal.query-index = off");
-    node.online(ServedVolume.OSD);
+    node = MrcNodeFixture.start(dir, "lsm-journal.query-index = off");
+    node.online(VolumeEntityFixture.OSD);
     LsmStores.get(node.system())
         .route(id -> Optional.ofNullable(FAILING.get(id)).map(VolumeEntityTest::failing));
   }
@@ -106,7 +106,7 @@ final class VolumeEntityTest {
 
   @BeforeEach
   void spawn() {
-    volume = ServedVolume.waiting(node, SETTINGS);
+    volume = VolumeEntityFixture.waiting(node, SETTINGS);
   }
 
   @AfterEach
@@ -117,22 +117,22 @@ final class VolumeEntityTest {
   // ---- batches
 
   @Test
-  void changesThatCollectAreCommittedTogetherAndAnsweredInOrder() {
+  void queuedChangesAreBatchedAndAnsweredInOrder() {
     int files = 80;
     int before = volume.events();
     TestProbe<Result<CreatedFile>> answers = node.probe();
     TestProbe<Result<Done>> made = node.probe();
     // The requests wait for the lease, and then queue up behind the first commit.
-    volume.tell(new VolumeCommand.Initialize(ServedVolume.POLICY, made.ref()));
+    volume.tell(new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, made.ref()));
     for (int i = 0; i < files; i++) {
-      volume.tell(Asking.create("f" + i, answers.ref()));
+      volume.tell(BlockingVolumeClient.create("f" + i, answers.ref()));
     }
 
-    volume.grant();
+    volume.grantLease();
 
-    made.expectMessage(TestNode.LIMIT, DONE);
+    made.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
     for (int i = 0; i < files; i++) {
-      CreatedFile created = answers.receiveMessage(TestNode.LIMIT).orThrow();
+      CreatedFile created = answers.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
       assertThat(created.created()).isTrue();
       assertThat(created.file().attributes().inode()).isEqualTo(ROOT + 1 + i);
       assertThat(volume.lookup("f" + i)).isEqualTo(Result.ok(created.file().attributes()));
@@ -146,43 +146,43 @@ final class VolumeEntityTest {
   void aChangeOfABatchSeesThoseBeforeIt() {
     TestProbe<Result<CreatedFile>> creates = node.probe();
     TestProbe<Result<Done>> others = node.probe();
-    volume.tell(new VolumeCommand.Initialize(ServedVolume.POLICY, others.ref()));
-    volume.tell(Asking.create("a", creates.ref()));
-    volume.tell(Asking.create("a", creates.ref()));
+    volume.tell(new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, others.ref()));
+    volume.tell(BlockingVolumeClient.create("a", creates.ref()));
+    volume.tell(BlockingVolumeClient.create("a", creates.ref()));
     volume.tell(new VolumeCommand.Unlink(ROOT, Name.of("a"), others.ref()));
     volume.tell(new VolumeCommand.Unlink(ROOT, Name.of("a"), others.ref()));
-    volume.tell(Asking.create("a", creates.ref()));
+    volume.tell(BlockingVolumeClient.create("a", creates.ref()));
 
-    volume.grant();
+    volume.grantLease();
 
-    others.expectMessage(TestNode.LIMIT, DONE);
-    assertThat(creates.receiveMessage(TestNode.LIMIT)).isInstanceOf(Result.Ok.class);
-    failed(Errno.EEXIST, creates.receiveMessage(TestNode.LIMIT));
-    others.expectMessage(TestNode.LIMIT, DONE);
-    failed(Errno.ENOENT, others.receiveMessage(TestNode.LIMIT));
-    assertThat(creates.receiveMessage(TestNode.LIMIT)).isInstanceOf(Result.Ok.class);
+    others.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
+    assertThat(creates.receiveMessage(MrcNodeFixture.TIMEOUT)).isInstanceOf(Result.Ok.class);
+    assertFailed(Errno.EEXIST, creates.receiveMessage(MrcNodeFixture.TIMEOUT));
+    others.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
+    assertFailed(Errno.ENOENT, others.receiveMessage(MrcNodeFixture.TIMEOUT));
+    assertThat(creates.receiveMessage(MrcNodeFixture.TIMEOUT)).isInstanceOf(Result.Ok.class);
   }
 
   @Test
-  void whatDoesNotFitIntoTheQueueIsRefusedAndChangesNothing() {
+  void queueOverflowIsRefusedWithoutEffect() {
     TestProbe<Result<Done>> made = node.probe();
     TestProbe<Result<CreatedFile>> answers = node.probe();
     int more = 20;
-    volume.tell(new VolumeCommand.Initialize(ServedVolume.POLICY, made.ref()));
+    volume.tell(new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, made.ref()));
     for (int i = 0; i < MAX_PENDING + more; i++) {
-      volume.tell(Asking.create("f" + i, answers.ref()));
+      volume.tell(BlockingVolumeClient.create("f" + i, answers.ref()));
     }
 
-    volume.grant();
+    volume.grantLease();
 
     List<Result<CreatedFile>> all = new ArrayList<>();
     for (int i = 0; i < MAX_PENDING + more; i++) {
-      all.add(answers.receiveMessage(TestNode.LIMIT));
+      all.add(answers.receiveMessage(MrcNodeFixture.TIMEOUT));
     }
     List<Result<CreatedFile>> refused =
         all.stream().filter(r -> r instanceof Result.Failed<CreatedFile>).toList();
-    assertThat(refused).hasSize(more).allSatisfy(r -> failed(Errno.EAGAIN, r));
-    VolumeUsage usage = volume.done(VolumeCommand.GetUsage::new);
+    assertThat(refused).hasSize(more).allSatisfy(r -> assertFailed(Errno.EAGAIN, r));
+    VolumeUsage usage = volume.askOk(VolumeCommand.GetUsage::new);
     assertThat(usage.inodes()).isEqualTo(1 + MAX_PENDING);
     assertThat(volume.lookup("f" + MAX_PENDING)).isInstanceOf(Result.Failed.class);
     volume.file("later");
@@ -190,11 +190,12 @@ final class VolumeEntityTest {
 
   @Test
   void aChangeThatFailsWritesNothing() {
-    volume.grant();
+    volume.grantLease();
     volume.initialize();
     int before = volume.events();
 
-    volume.<Done>refused(Errno.ENOENT, r -> new VolumeCommand.Unlink(ROOT, Name.of("nothing"), r));
+    volume.<Done>assertRefused(
+        Errno.ENOENT, r -> new VolumeCommand.Unlink(ROOT, Name.of("nothing"), r));
 
     assertThat(volume.events()).isEqualTo(before);
   }
@@ -202,29 +203,29 @@ final class VolumeEntityTest {
   // ---- the journal fails
 
   @Test
-  void aCommitThatFailsIsAnsweredAndThoseBehindItGoOn() {
-    volume.grant();
+  void failedCommitIsReportedAndLaterChangesProceed() {
+    volume.grantLease();
     volume.initialize();
-    volume.restartWithoutLease(ServedVolume.NOW);
+    volume.restartWithoutLease(VolumeEntityFixture.NOW);
     nextCommitFails();
     TestProbe<Result<Done>> large = node.probe();
     TestProbe<Result<CreatedFile>> small = node.probe();
     volume.tell(setXattr(large));
-    volume.tell(Asking.create("a", small.ref()));
-    volume.tell(Asking.create("b", small.ref()));
+    volume.tell(BlockingVolumeClient.create("a", small.ref()));
+    volume.tell(BlockingVolumeClient.create("b", small.ref()));
 
-    volume.grant();
+    volume.grantLease();
 
-    failed(Errno.EIO, large.receiveMessage(TestNode.LIMIT));
-    small.receiveMessage(TestNode.LIMIT).orThrow();
-    small.receiveMessage(TestNode.LIMIT).orThrow();
-    assertThat(volume.<List<Name>>done(r -> new VolumeCommand.ListXattrs(ROOT, r))).isEmpty();
+    assertFailed(Errno.EIO, large.receiveMessage(MrcNodeFixture.TIMEOUT));
+    small.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
+    small.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
+    assertThat(volume.<List<Name>>askOk(r -> new VolumeCommand.ListXattrs(ROOT, r))).isEmpty();
     large.expectNoMessage(Duration.ZERO);
 
     // The replacement committer fails too, and still nothing is lost.
     nextCommitFails();
     volume.tell(setXattr(large));
-    failed(Errno.EIO, large.receiveMessage(TestNode.LIMIT));
+    assertFailed(Errno.EIO, large.receiveMessage(MrcNodeFixture.TIMEOUT));
     volume.file("c");
     volume.restart();
     for (String name : List.of("a", "b", "c")) {
@@ -240,43 +241,43 @@ final class VolumeEntityTest {
   // ---- restarts
 
   @Test
-  void aRestartFindsEverything() {
-    volume.grant();
+  void stateSurvivesRestart() {
+    volume.grantLease();
     volume.initialize();
     long a = volume.file("a");
-    volume.<Done>done(
+    volume.<Done>askOk(
         r -> new VolumeCommand.SetXattr(a, Name.of("user.x"), new byte[] {1, 2}, XattrMode.SET, r));
-    volume.<Attributes>done(
+    volume.<Attributes>askOk(
         r -> new VolumeCommand.MakeDirectory(ROOT, Name.of("d"), 0700, new Caller(5, 6), r));
     volume.initialize(); // once more, as the DIR may
     Result<?> before = volume.lookup("a");
-    VolumeUsage usage = volume.done(VolumeCommand.GetUsage::new);
+    VolumeUsage usage = volume.askOk(VolumeCommand.GetUsage::new);
 
     volume.restart();
 
     assertThat(volume.lookup("a")).isEqualTo(before);
     assertThat(volume.lookup("d").orThrow().uid()).isEqualTo(5);
-    assertThat(volume.<byte[]>done(r -> new VolumeCommand.GetXattr(a, Name.of("user.x"), r)))
+    assertThat(volume.<byte[]>askOk(r -> new VolumeCommand.GetXattr(a, Name.of("user.x"), r)))
         .containsExactly(1, 2);
-    assertThat(volume.<VolumeUsage>done(VolumeCommand.GetUsage::new)).isEqualTo(usage);
+    assertThat(volume.<VolumeUsage>askOk(VolumeCommand.GetUsage::new)).isEqualTo(usage);
     assertThat(volume.file("b")).as("numbers are not used again").isEqualTo(a + 2);
   }
 
   @Test
-  void aStopAnswersWhatWaits() {
+  void stopAnswersPendingRequests() {
     TestProbe<Result<Done>> made = node.probe();
     TestProbe<Result<CreatedFile>> answers = node.probe();
-    volume.tell(new VolumeCommand.Initialize(ServedVolume.POLICY, made.ref()));
-    volume.tell(Asking.create("a", answers.ref()));
-    volume.grant();
-    made.expectMessage(TestNode.LIMIT, DONE);
+    volume.tell(new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, made.ref()));
+    volume.tell(BlockingVolumeClient.create("a", answers.ref()));
+    volume.grantLease();
+    made.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
 
-    volume.tell(Asking.create("b", answers.ref()));
+    volume.tell(BlockingVolumeClient.create("b", answers.ref()));
     volume.tell(new VolumeEntity.Stop());
 
-    answers.receiveMessage(TestNode.LIMIT).orThrow();
-    answers.receiveMessage(TestNode.LIMIT).orThrow();
-    answers.expectTerminated(volume.entity(), TestNode.LIMIT);
+    answers.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
+    answers.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
+    answers.expectTerminated(volume.entity(), MrcNodeFixture.TIMEOUT);
   }
 
   // ---- the lease
@@ -286,81 +287,87 @@ final class VolumeEntityTest {
     TestProbe<Result<VolumeUsage>> usage = node.probe();
     volume.tell(new VolumeCommand.GetUsage(usage.ref()));
     LeaseCommand.Acquire asked =
-        volume.around().lease.expectMessageClass(LeaseCommand.Acquire.class, TestNode.LIMIT);
-    asked.replyTo().tell(new LeaseReply.Refused(asked.cell(), "another has it", ServedVolume.NOW));
+        volume
+            .probes()
+            .lease
+            .expectMessageClass(LeaseCommand.Acquire.class, MrcNodeFixture.TIMEOUT);
+    asked
+        .replyTo()
+        .tell(new LeaseReply.Refused(asked.cell(), "another has it", VolumeEntityFixture.NOW));
     usage.expectNoMessage(Duration.ofMillis(20));
 
-    node.pass(ServedVolume.LEASE.dividedBy(3));
-    volume.grant();
+    node.advanceTime(VolumeEntityFixture.LEASE.dividedBy(3));
+    volume.grantLease();
 
-    failed(Errno.ENOENT, usage.receiveMessage(TestNode.LIMIT));
+    assertFailed(Errno.ENOENT, usage.receiveMessage(MrcNodeFixture.TIMEOUT));
   }
 
   @Test
-  void withALeaseThatEndsThereAreReadsButNoChanges() {
-    volume.grant(ServedVolume.NOW.plus(ServedVolume.LEASE));
+  void expiringLeaseAllowsReadsButNoChanges() {
+    volume.grantLease(VolumeEntityFixture.NOW.plus(VolumeEntityFixture.LEASE));
     volume.initialize();
-    node.pass(ServedVolume.LEASE.dividedBy(3));
-    volume.grant(ServedVolume.NOW.plusMillis(900));
+    node.advanceTime(VolumeEntityFixture.LEASE.dividedBy(3));
+    volume.grantLease(VolumeEntityFixture.NOW.plusMillis(900));
 
-    volume.<CreatedFile>refused(Errno.EAGAIN, r -> Asking.create("a", r));
-    assertThat(volume.<VolumeUsage>done(VolumeCommand.GetUsage::new).inodes()).isEqualTo(1);
+    volume.<CreatedFile>assertRefused(Errno.EAGAIN, r -> BlockingVolumeClient.create("a", r));
+    assertThat(volume.<VolumeUsage>askOk(VolumeCommand.GetUsage::new).inodes()).isEqualTo(1);
 
-    node.pass(ServedVolume.LEASE.dividedBy(3));
-    volume.grant(ServedVolume.NOW.plus(ServedVolume.LEASE));
+    node.advanceTime(VolumeEntityFixture.LEASE.dividedBy(3));
+    volume.grantLease(VolumeEntityFixture.NOW.plus(VolumeEntityFixture.LEASE));
     volume.file("a");
   }
 
   // ---- removal
 
   @Test
-  void aVolumeIsGoneWhenItsObjectsAre() {
-    volume.grant();
+  void removalCompletesWhenObjectsAreDeleted() {
+    volume.grantLease();
     volume.initialize();
     volume.file("a");
-    volume.<Done>refused(Errno.EAGAIN, VolumeCommand.Destroy::new);
-    ReplicaCommand.Delete delete = volume.deleteAsked();
-    volume.<Done>refused(Errno.EBUSY, r -> new VolumeCommand.Initialize(ServedVolume.POLICY, r));
-    volume.<CreatedFile>refused(Errno.ENOENT, r -> Asking.create("b", r));
+    volume.<Done>assertRefused(Errno.EAGAIN, VolumeCommand.Destroy::new);
+    ReplicaCommand.Delete delete = volume.expectDelete();
+    volume.<Done>assertRefused(
+        Errno.EBUSY, r -> new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, r));
+    volume.<CreatedFile>assertRefused(Errno.ENOENT, r -> BlockingVolumeClient.create("b", r));
 
     delete.replyTo().tell(DONE);
 
-    volume.destroyed();
-    volume.<VolumeUsage>refused(Errno.ENOENT, VolumeCommand.GetUsage::new);
+    volume.destroy();
+    volume.<VolumeUsage>assertRefused(Errno.ENOENT, VolumeCommand.GetUsage::new);
   }
 
   // ---- with a real File entity
 
   @Test
-  void whatWasWrittenBeforeATimeWasSetByHandLeavesIt() {
-    volume.grant();
+  void earlierWriteKeepsExplicitMtime() {
+    volume.grantLease();
     volume.initialize();
     long a = volume.file("a");
     FileTime given = new FileTime(7, 0);
-    FileTime before = FileTime.of(ServedVolume.NOW.minusMillis(900));
-    FileTime after = FileTime.of(ServedVolume.NOW.plusMillis(1));
-    volume.<Attributes>done(
+    FileTime before = FileTime.of(VolumeEntityFixture.NOW.minusMillis(900));
+    FileTime after = FileTime.of(VolumeEntityFixture.NOW.plusMillis(1));
+    volume.<Attributes>askOk(
         r -> new VolumeCommand.SetAttributes(a, AttributeChange.NONE.withMtime(given), r));
 
-    Attributes late = volume.done(r -> reported(1, a, before, r));
+    Attributes late = volume.askOk(r -> reported(1, a, before, r));
     assertThat(late.mtime()).isEqualTo(given);
     assertThat(late.sizeBytes()).isEqualTo(100);
 
-    assertThat(volume.<Attributes>done(r -> reported(2, a, after, r)).mtime()).isEqualTo(after);
+    assertThat(volume.<Attributes>askOk(r -> reported(2, a, after, r)).mtime()).isEqualTo(after);
   }
 
   /** Returns a size report with a deadline, which shows that the client knows the MRC's clock. */
   private static VolumeCommand reported(
       long number, long inode, FileTime written, ActorRef<Result<Attributes>> replyTo) {
-    long until = ChronoUnit.MICROS.between(Instant.EPOCH, ServedVolume.NOW.plusSeconds(9));
+    long until = ChronoUnit.MICROS.between(Instant.EPOCH, VolumeEntityFixture.NOW.plusSeconds(9));
     return new VolumeCommand.Once(
         new Attempt(new OperationId(new UUID(1, 1), 0, number), false, 0, until),
         new VolumeCommand.ReportSize(inode, 0, 100, written, false, replyTo));
   }
 
   @Test
-  void noOldByteShowsAfterACutThatFailedAndALongerOne() {
-    volume.grant();
+  void extensionAfterFailedTruncateExposesNoOldData() {
+    volume.grantLease();
     volume.initialize();
     long a = volume.file("a");
     FileId file = new FileId(volume.partition().volume(), a);
@@ -369,23 +376,23 @@ final class VolumeEntityTest {
             .spawn(
                 FileEntity.create(
                     file,
-                    volume.around().entities(volume.entity()),
+                    volume.probes().entities(volume.entity()),
                     Duration.ofSeconds(5),
                     () -> new Epoch(1)));
     TestProbe<Result<FileDescription>> answers = node.probe();
 
     ActorRef<SessionEvent> session = node.<SessionEvent>probe().ref();
     files.tell(new FileCommand.Truncate(attempt(1), 0, Optional.of(session), 0, answers.ref()));
-    cut(0, 0).replyTo().tell(DONE); // the probe
-    cut(1, 0).replyTo().tell(Result.failed(Errno.EIO, "disk"));
-    assertThat(answers.receiveMessage(TestNode.LIMIT).orThrow().truncatePending()).isTrue();
+    expectOsdTruncate(0, 0).replyTo().tell(DONE); // the probe
+    expectOsdTruncate(1, 0).replyTo().tell(Result.failed(Errno.EIO, "disk"));
+    assertThat(answers.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().truncatePending()).isTrue();
 
     files.tell(new FileCommand.Truncate(attempt(2), 8_000, Optional.of(session), 0, answers.ref()));
-    cut(1, 0).replyTo().tell(Result.failed(Errno.EIO, "disk"));
-    cut(0, 0).replyTo().tell(DONE);
-    cut(2, 0).replyTo().tell(DONE);
+    expectOsdTruncate(1, 0).replyTo().tell(Result.failed(Errno.EIO, "disk"));
+    expectOsdTruncate(0, 0).replyTo().tell(DONE);
+    expectOsdTruncate(2, 0).replyTo().tell(DONE);
 
-    assertThat(answers.receiveMessage(TestNode.LIMIT).orThrow().attributes().sizeBytes())
+    assertThat(answers.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().attributes().sizeBytes())
         .isEqualTo(8_000);
     node.kill(files);
   }
@@ -394,8 +401,8 @@ final class VolumeEntityTest {
     return new Attempt(new OperationId(new UUID(9, 9), 0, number), false);
   }
 
-  private ReplicaCommand.Truncate cut(int epoch, long size) {
-    ShardingEnvelope<ReplicaCommand> e = volume.around().replicaGets();
+  private ReplicaCommand.Truncate expectOsdTruncate(int epoch, long size) {
+    ShardingEnvelope<ReplicaCommand> e = volume.probes().expectReplicaCommand();
     ReplicaCommand.Truncate t = (ReplicaCommand.Truncate) e.message();
     assertThat(t.truncateEpoch()).isEqualTo(epoch);
     assertThat(t.sizeBytes()).isEqualTo(size);

@@ -4,7 +4,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
-import io.troupe.actors.fs.NameText;
+import io.troupe.actors.fs.FileNameEncoding;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import java.time.Duration;
@@ -58,12 +58,12 @@ final class AuditCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (Outside troupe =
-            Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()));
+    try (CliConnection troupe =
+            CliConnection.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()));
         VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume))) {
       VolumeRecord record =
           troupe
-              .ask(troupe.client()::status)
+              .awaitWithRetry(troupe.client()::status)
               .volume(fs.volume())
               .orElseThrow(() -> new CommandFailure("no volume " + volume));
       if (!record.policy().features().contains(VolumeFeature.AUDIT)) {
@@ -75,23 +75,26 @@ final class AuditCommand implements Callable<Integer> {
       AuditReader reader =
           new AuditReader(
               record.partitions().size(),
-              (partition, from) -> TreeWalk.await(fs.audit(partition, from)).orThrow(),
+              (partition, from) -> DirectoryTreeWalker.await(fs.audit(partition, from)).orThrow(),
               lost ->
                   System.err.printf(
                       "troupe: %d older entries were dropped because the audit log reached its size limit%n",
                       lost));
-      Optional.ofNullable(since).ifPresent(reader::goTo);
-      show(reader, new AuditPaths(numbers ? inode -> Optional.empty() : AuditPaths.walking(fs)));
+      Optional.ofNullable(since).ifPresent(reader::seek);
+      show(
+          reader,
+          new AuditPathResolver(
+              numbers ? inode -> Optional.empty() : AuditPathResolver.byTreeWalk(fs)));
     }
     return 0;
   }
 
-  private void show(AuditReader reader, AuditPaths paths) throws InterruptedException {
+  private void show(AuditReader reader, AuditPathResolver paths) throws InterruptedException {
     while (!System.out.checkError()) {
       Optional<AuditEntry> entry = reader.next();
       if (entry.isPresent()) {
         print(entry.get(), paths, reader.cursor());
-        paths.learn(entry.get());
+        paths.trackNames(entry.get());
       } else if (follows) {
         Thread.sleep(POLL);
       } else {
@@ -100,7 +103,8 @@ final class AuditCommand implements Callable<Integer> {
     }
   }
 
-  private void print(AuditEntry e, AuditPaths paths, String cursor) throws InterruptedException {
+  private void print(AuditEntry e, AuditPathResolver paths, String cursor)
+      throws InterruptedException {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("time", e.at().toInstant().truncatedTo(ChronoUnit.MILLIS).toString());
     all.put("client", e.by().client());
@@ -111,21 +115,21 @@ final class AuditCommand implements Callable<Integer> {
         e.errno() == 0
             ? "ok"
             : e.errno() == AuditEntry.BEGUN ? "begun" : Errno.ofCode(e.errno()).name());
-    String path = paths.of(e.target());
-    Json.putPath(all, "path", path);
-    String to = e.to().isPresent() && !e.makes() ? paths.of(e.to().get()) : "";
+    String path = paths.resolve(e.target());
+    JsonOutput.putPath(all, "path", path);
+    String to = e.to().isPresent() && !e.makes() ? paths.resolve(e.to().get()) : "";
     if (!to.isEmpty()) {
-      Json.putPath(all, "to", to);
+      JsonOutput.putPath(all, "to", to);
     }
     if (!e.detail().isEmpty()) {
       all.put("detail", e.detail());
     }
     if (json) {
       all.put("cursor", cursor);
-      System.out.println(Json.of(all));
+      System.out.println(JsonOutput.of(all));
     } else {
       System.out.println(
-          NameText.escape(
+          FileNameEncoding.escape(
               "%-24s %-16s %5s %-11s %-7s %s%s%s"
                   .formatted(
                       all.get("time"),

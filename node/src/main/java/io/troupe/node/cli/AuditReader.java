@@ -18,12 +18,12 @@ import java.util.stream.Stream;
 /** Merges the audit logs of a volume's partitions in time order. */
 final class AuditReader {
   /** See {@link VolumeFileSystem#audit}. */
-  interface Pages {
+  interface PageSource {
     AuditPage read(int partition, long from) throws InterruptedException;
   }
 
-  private final Pages pages;
-  private final LongConsumer lost;
+  private final PageSource pageSource;
+  private final LongConsumer onDropped;
 
   /** The number of the next entry of each partition. */
   private final long[] next;
@@ -34,11 +34,11 @@ final class AuditReader {
   /**
    * Creates a reader that starts at the oldest entries.
    *
-   * @param lost receives the number of entries that were dropped before they were read
+   * @param onDropped receives the number of entries that were dropped before they were read
    */
-  AuditReader(int partitions, Pages pages, LongConsumer lost) {
-    this.pages = pages;
-    this.lost = lost;
+  AuditReader(int partitions, PageSource pageSource, LongConsumer onDropped) {
+    this.pageSource = pageSource;
+    this.onDropped = onDropped;
     this.next = new long[partitions];
     this.fetched = Stream.<Deque<AuditEntry>>generate(ArrayDeque::new).limit(partitions).toList();
     Arrays.fill(next, 1);
@@ -50,7 +50,7 @@ final class AuditReader {
   }
 
   /** Moves to a cursor. Must be called before the first read. */
-  void goTo(String cursor) {
+  void seek(String cursor) {
     String[] parts = cursor.split("\\.", -1);
     if (parts.length != next.length
         || !Arrays.stream(parts).allMatch(part -> part.matches("[0-9]{1,18}"))) {
@@ -83,9 +83,9 @@ final class AuditReader {
   }
 
   private void fetch(int partition) throws InterruptedException {
-    AuditPage page = pages.read(partition, next[partition]);
+    AuditPage page = pageSource.read(partition, next[partition]);
     if (page.first() > next[partition]) {
-      lost.accept(page.first() - next[partition]);
+      onDropped.accept(page.first() - next[partition]);
     }
     next[partition] = page.first();
     fetched.get(partition).addAll(page.entries());

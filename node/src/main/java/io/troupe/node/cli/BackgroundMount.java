@@ -2,7 +2,7 @@ package io.troupe.node.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.troupe.fuse.libc.Daemon;
+import io.troupe.fuse.libc.Daemonizer;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.FileOutputStream;
@@ -72,7 +72,7 @@ final class BackgroundMount {
 
   /** Leaves the caller's session, and sends all further output to syslog. */
   void detach() throws IOException {
-    Daemon.detach(List.of("/bin/sh", "-c", LOGGER));
+    Daemonizer.detach(List.of("/bin/sh", "-c", LOGGER));
     toParent.write((DETACHED + "\n").getBytes(UTF_8));
   }
 

@@ -2,7 +2,7 @@ package io.troupe.node.cli;
 
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.node.config.Spelling;
+import io.troupe.node.config.SpellingNormalizer;
 import java.util.Map;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -19,7 +19,7 @@ final class ByteSize {
     public Integer convert(String value) {
       long bytes = parse(value.replaceFirst("(?i)^([0-9]+ *[km])b$", "$1iB"));
       if (bytes != (int) bytes) {
-        throw noSize(value);
+        throw invalidSize(value);
       }
       return (int) bytes;
     }
@@ -35,18 +35,19 @@ final class ByteSize {
 
   private static long parse(String value) {
     try {
-      return ConfigFactory.parseMap(Map.of("size", Spelling.size(value))).getBytes("size");
+      return ConfigFactory.parseMap(Map.of("size", SpellingNormalizer.size(value)))
+          .getBytes("size");
     } catch (ConfigException | IllegalArgumentException e) {
-      throw noSize(value);
+      throw invalidSize(value);
     }
   }
 
-  private static TypeConversionException noSize(String value) {
+  private static TypeConversionException invalidSize(String value) {
     return new TypeConversionException("'" + value + "' is not a size such as 64KiB or 1MiB");
   }
 
   /** Formats a size for display, such as 1.5 GiB. */
-  static String show(long bytes) {
+  static String format(long bytes) {
     double v = bytes;
     int u = 0;
     while (v >= 1024 && u < UNITS.length - 1) {

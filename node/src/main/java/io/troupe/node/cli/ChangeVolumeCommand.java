@@ -54,17 +54,17 @@ final class ChangeVolumeCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "nothing to change: specify --durability or --audit");
     }
-    try (Outside troupe =
-        Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
+    try (CliConnection troupe =
+        CliConnection.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
       MetadataDurability wanted = durability;
       if (wanted != null) {
-        troupe.ask(() -> troupe.admin().changeDurability(name, wanted));
+        troupe.awaitWithRetry(() -> troupe.admin().changeDurability(name, wanted));
         System.out.printf(
             "volume %s has durability %s; mounts apply it within a few seconds%n",
             name, wanted.name().toLowerCase(Locale.ROOT));
       }
       if (audit != null) {
-        troupe.ask(() -> troupe.admin().changeAudit(name, audit == Switch.ON));
+        troupe.awaitWithRetry(() -> troupe.admin().changeAudit(name, audit == Switch.ON));
         System.out.printf(
             "volume %s %s its audit log within a few seconds%n",
             name, audit == Switch.ON ? "begins" : "ends");

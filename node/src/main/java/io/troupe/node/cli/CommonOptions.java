@@ -5,7 +5,7 @@ import ch.qos.logback.classic.Logger;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.security.KeyFile;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -56,17 +56,17 @@ final class CommonOptions {
   /** Loads the given file, and ignores all options that supply settings. */
   Config loadOnly(Path settings) {
     setLogLevel();
-    return Configuration.load(Optional.of(settings), Map.of(), ConfigFactory.empty());
+    return ConfigurationLoader.load(Optional.of(settings), Map.of(), ConfigFactory.empty());
   }
 
-  Config load(Config decided) {
+  Config load(Config overrides) {
     setLogLevel();
     Config withKey =
         key == null
-            ? decided
+            ? overrides
             : ConfigFactory.parseMap(Map.of(KeyFile.KEY, key.toString()), "the command line")
-                .withFallback(decided);
-    return Configuration.load(Optional.ofNullable(file), keys, withKey);
+                .withFallback(overrides);
+    return ConfigurationLoader.load(Optional.ofNullable(file), keys, withKey);
   }
 
   private void setLogLevel() {

@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValue;
-import io.troupe.node.config.Origin;
+import io.troupe.node.config.SettingOrigin;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -52,11 +52,11 @@ final class ConfigCommand implements Callable<Integer> {
       throw new CommandFailure("unknown setting " + key + "; troupe config lists all settings");
     }
     if (changed) {
-      found.values().removeIf(Origin::isDefault);
+      found.values().removeIf(SettingOrigin::isDefault);
     }
     if (json) {
       System.out.println(
-          Json.of(
+          JsonOutput.of(
               found.entrySet().stream()
                   .collect(
                       Collectors.toMap(
@@ -66,9 +66,10 @@ final class ConfigCommand implements Callable<Integer> {
                                   "value",
                                   e.getValue().unwrapped(),
                                   "source",
-                                  Origin.of(e.getValue()))))));
+                                  SettingOrigin.of(e.getValue()))))));
     } else {
-      found.forEach((name, v) -> System.out.printf("%-56s  %s%n", line(name, v), Origin.of(v)));
+      found.forEach(
+          (name, v) -> System.out.printf("%-56s  %s%n", line(name, v), SettingOrigin.of(v)));
     }
     return 0;
   }

@@ -28,10 +28,10 @@ sealed class DecommissionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (Outside troupe =
-        Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
-      NodeId node = PartitionName.lost(troupe.await(troupe.admin().status()), name);
-      troupe.ask(() -> troupe.admin().giveUpNode(node));
+    try (CliConnection troupe =
+        CliConnection.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
+      NodeId node = PartitionName.resolveLostNode(troupe.await(troupe.admin().status()), name);
+      troupe.awaitWithRetry(() -> troupe.admin().giveUpNode(node));
       System.out.println("node " + node + " is " + outcome());
     }
     return 0;
@@ -43,7 +43,7 @@ sealed class DecommissionCommand implements Callable<Integer> {
 
   /** The name and the output of release 0.2, for existing scripts. */
   @Command(name = "give-up", hidden = true)
-  static final class GiveUp extends DecommissionCommand {
+  static final class LegacyGiveUpAlias extends DecommissionCommand {
     @Override
     String outcome() {
       return "given up";

@@ -54,53 +54,54 @@ final class DoctorCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Config config = TroupeCommand.of(parent).load(ConfigFactory.empty());
-    Checkup checkup = new Checkup();
-    machine(checkup);
-    checkup.sharedMemory(Path.of(config.getString("troupe.stream.directory")));
-    checkup.clock();
-    checkup.hostName();
-    checkup.port(port == null ? config.getInt("troupe.node.port") : port);
+    PrerequisiteChecks prerequisiteChecks = new PrerequisiteChecks();
+    machine(prerequisiteChecks);
+    prerequisiteChecks.sharedMemory(Path.of(config.getString("troupe.stream.directory")));
+    prerequisiteChecks.clock();
+    prerequisiteChecks.hostName();
+    prerequisiteChecks.port(port == null ? config.getInt("troupe.node.port") : port);
     if (data != null) {
-      checkup.data(data);
-    } else if (Files.isDirectory(UpCommand.defaultData())) {
-      checkup.data(UpCommand.defaultData());
+      prerequisiteChecks.data(data);
+    } else if (Files.isDirectory(SingleNodeUpCommand.defaultData())) {
+      prerequisiteChecks.data(SingleNodeUpCommand.defaultData());
     }
     for (String seed : seeds) {
-      checkup.node(ClusterNode.hostPort(seed));
+      prerequisiteChecks.node(ClusterNode.hostPort(seed));
     }
     if (node != null) {
-      cluster(checkup, node, config);
+      cluster(prerequisiteChecks, node, config);
     }
-    return checkup.isHealthy() ? 0 : 1;
+    return prerequisiteChecks.isHealthy() ? 0 : 1;
   }
 
-  private static void machine(Checkup checkup) throws IOException {
+  private static void machine(PrerequisiteChecks prerequisiteChecks) throws IOException {
     String user = System.getProperty("user.name");
-    checkup.require(
+    prerequisiteChecks.require(
         Runtime.version().feature() >= 25, "Java " + Runtime.version(), "needs 25 or newer");
     Path fuse = Path.of("/dev/fuse");
-    checkup.require(Files.exists(fuse), fuse.toString(), "missing: load the kernel module fuse");
-    checkup.require(
+    prerequisiteChecks.require(
+        Files.exists(fuse), fuse.toString(), "missing: load the kernel module fuse");
+    prerequisiteChecks.require(
         Files.isWritable(fuse),
         fuse + " can be opened",
         "no permission: join its group, or run as root");
-    checkup.require(
+    prerequisiteChecks.require(
         "root".equals(user) || onPath("fusermount3"),
         "mounting as " + user,
         "needs fusermount3, package fuse3");
-    for (MountTable.Mount m : MountTable.read().mounts()) {
-      checkup.require(
+    for (TroupeMountTable.Mount m : TroupeMountTable.read().mounts()) {
+      prerequisiteChecks.require(
           Files.isReadable(m.directory()),
           "mount " + m.directory() + " (" + m.volume() + ")",
           "its process has exited: restart troupe up, or run umount -l " + m.directory());
     }
   }
 
-  private static void cluster(Checkup checkup, String node, Config config)
+  private static void cluster(PrerequisiteChecks prerequisiteChecks, String node, Config config)
       throws InterruptedException {
     ClusterOptions cluster = new ClusterOptions();
     cluster.node = node;
-    try (Outside troupe = Outside.connectAdmin(cluster, config)) {
+    try (CliConnection troupe = CliConnection.connectAdmin(cluster, config)) {
       DirectoryView view = troupe.await(troupe.admin().status());
       Set<String> versions = new TreeSet<>();
       view.services().stream()
@@ -108,12 +109,12 @@ final class DoctorCommand implements Callable<Integer> {
           .map(s -> s.record().build().map(Build::version))
           .flatMap(Optional::stream)
           .forEach(versions::add);
-      checkup.expect(
+      prerequisiteChecks.recommend(
           versions.size() <= 1,
           "versions of the nodes: " + String.join(", ", versions),
           "upgrade all nodes to the same version");
-      Concerns.of(view, troupe.await(troupe.admin().partitions()))
-          .forEach(c -> checkup.expect(false, "cluster", c));
+      ClusterHealthWarnings.of(view, troupe.await(troupe.admin().partitions()))
+          .forEach(c -> prerequisiteChecks.recommend(false, "cluster", c));
     }
   }
 

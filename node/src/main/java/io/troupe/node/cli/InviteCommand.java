@@ -1,8 +1,8 @@
 package io.troupe.node.cli;
 
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.security.Bearer;
-import io.troupe.node.keys.Clerk;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.node.keys.CaRequestHandler;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
 final class InviteCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final AtOffice office = new AtOffice();
+  @Mixin private final CertificateAuthorityOptions office = new CertificateAuthorityOptions();
 
   @Option(
       names = "--roles",
@@ -61,13 +61,18 @@ final class InviteCommand implements Callable<Integer> {
             spec.commandLine(),
             "--minutes cannot be combined with --users: the login string does not expire");
       }
-      System.out.println(office.ask(TroupeCommand.of(parent), Clerk.INVITE_USERS).getFirst());
+      System.out.println(
+          office.request(TroupeCommand.of(parent), CaRequestHandler.INVITE_USERS).getFirst());
       return 0;
     }
     String seconds = Long.toString(Duration.ofMinutes(minutes).toSeconds());
     System.out.println(
         office
-            .ask(TroupeCommand.of(parent), Clerk.INVITE, Bearer.kind(Set.copyOf(roles)), seconds)
+            .request(
+                TroupeCommand.of(parent),
+                CaRequestHandler.INVITE,
+                CertificateSubject.kind(Set.copyOf(roles)),
+                seconds)
             .getFirst());
     return 0;
   }

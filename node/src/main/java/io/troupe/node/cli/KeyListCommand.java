@@ -1,9 +1,9 @@
 package io.troupe.node.cli;
 
 import io.troupe.actors.access.Grant;
-import io.troupe.actors.security.Bearer;
-import io.troupe.node.keys.Clerk;
-import io.troupe.node.keys.Ledger;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.node.keys.CaRequestHandler;
+import io.troupe.node.keys.IssuedKeyRegistry;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -22,46 +22,52 @@ import picocli.CommandLine.ParentCommand;
 final class KeyListCommand implements Callable<Integer> {
   private static final String ROW = "%-36s  %-20s %-10s %s%n";
 
-  @ParentCommand private @Nullable KeyCommand parent;
-  @Mixin private final AtOffice office = new AtOffice();
+  @ParentCommand private @Nullable KeyManagementCommand parent;
+  @Mixin private final CertificateAuthorityOptions office = new CertificateAuthorityOptions();
 
   @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   @Override
   public Integer call() throws IOException {
-    List<Ledger.Entry> entries = Ledger.entries(office.ask(KeyCommand.of(parent), Clerk.LIST));
+    List<IssuedKeyRegistry.Entry> entries =
+        IssuedKeyRegistry.entries(
+            office.request(KeyManagementCommand.of(parent), CaRequestHandler.LIST));
     if (json) {
       System.out.println(
-          Json.of(
+          JsonOutput.of(
               entries.stream()
                   .map(
                       e ->
                           Map.of(
                               "name",
-                              e.bearer().name(),
+                              e.certificateSubject().name(),
                               "for",
                               kind(e),
                               "withdrawn",
-                              e.isWithdrawn(),
+                              e.isRevoked(),
                               "allows",
                               allows(e)))
                   .toList()));
       return 0;
     }
     System.out.printf(ROW, "NAME", "FOR", "STATE", "ALLOWS");
-    for (Ledger.Entry e : entries) {
+    for (IssuedKeyRegistry.Entry e : entries) {
       System.out.printf(
-          ROW, e.bearer().name(), kind(e), e.isWithdrawn() ? "withdrawn" : "issued", allows(e));
+          ROW,
+          e.certificateSubject().name(),
+          kind(e),
+          e.isRevoked() ? "withdrawn" : "issued",
+          allows(e));
     }
     return 0;
   }
 
-  private static String kind(Ledger.Entry e) {
-    return Bearer.kind(e.bearer().roles()).replace(' ', ',');
+  private static String kind(IssuedKeyRegistry.Entry e) {
+    return CertificateSubject.kind(e.certificateSubject().roles()).replace(' ', ',');
   }
 
-  private static String allows(Ledger.Entry e) {
-    return e.bearer().grant().map(Grant::toString).orElse("all that a node does");
+  private static String allows(IssuedKeyRegistry.Entry e) {
+    return e.certificateSubject().grant().map(Grant::toString).orElse("all that a node does");
   }
 }

@@ -1,6 +1,6 @@
 package io.troupe.node.cli;
 
-import io.troupe.node.keys.Clerk;
+import io.troupe.node.keys.CaRequestHandler;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -16,22 +16,23 @@ import picocli.CommandLine.ParentCommand;
     description = "Revoke the key of a client or node, and close its connections.",
     mixinStandardHelpOptions = true)
 sealed class KeyRevokeCommand implements Callable<Integer> {
-  @ParentCommand private @Nullable KeyCommand parent;
-  @Mixin private final AtOffice office = new AtOffice();
+  @ParentCommand private @Nullable KeyManagementCommand parent;
+  @Mixin private final CertificateAuthorityOptions office = new CertificateAuthorityOptions();
 
   @Parameters(paramLabel = "NAME", description = "name of a client, or UUID of a node")
   private String name = "";
 
   @Override
   public Integer call() throws IOException {
-    List<String> said = office.ask(KeyCommand.of(parent), Clerk.WITHDRAW, name);
+    List<String> reply =
+        office.request(KeyManagementCommand.of(parent), CaRequestHandler.REVOKE, name);
     System.out.printf("The key of %s is %s%n", name, outcome());
-    if (!Boolean.parseBoolean(said.get(0))) {
+    if (!Boolean.parseBoolean(reply.get(0))) {
       System.out.println(
           "Not all nodes have answered: the others learn of the revocation when they"
               + " reconnect to the cluster");
     }
-    if (Boolean.parseBoolean(said.get(1))) {
+    if (Boolean.parseBoolean(reply.get(1))) {
       System.out.println(
           "That node holds the cluster's certificate authority: anyone with its"
               + " authority.pem can still issue keys");
@@ -45,7 +46,7 @@ sealed class KeyRevokeCommand implements Callable<Integer> {
 
   /** The name and the output of release 0.2, for existing scripts. */
   @Command(name = "withdraw", hidden = true)
-  static final class Withdraw extends KeyRevokeCommand {
+  static final class LegacyWithdrawAlias extends KeyRevokeCommand {
     @Override
     String outcome() {
       return "withdrawn";

@@ -1,8 +1,8 @@
 package io.troupe.node.cli;
 
-import io.troupe.fuse.estate.MountSubtree;
-import io.troupe.fuse.estate.Server;
 import io.troupe.fuse.libc.MemoryFile;
+import io.troupe.fuse.takeover.MountPathFilter;
+import io.troupe.fuse.takeover.MountProcessId;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -33,13 +33,15 @@ final class LegacyRemount {
   }
 
   /** Returns the error message if the process is not replaced. */
-  static Optional<String> run(Path mount, Server server) throws IOException, InterruptedException {
+  static Optional<String> run(Path mount, MountProcessId mountProcessId)
+      throws IOException, InterruptedException {
     Optional<ProcessHandle> process =
-        ProcessHandle.of(server.pid())
-            .filter(p -> server.namespace().equals(Server.ofThisProcess().namespace()));
+        ProcessHandle.of(mountProcessId.pid())
+            .filter(
+                p -> mountProcessId.namespace().equals(MountProcessId.ofThisProcess().namespace()));
     String denied =
         "cannot stop process %d; run this command as the same user and in the same container"
-            .formatted(server.pid());
+            .formatted(mountProcessId.pid());
     if (process.isEmpty()) {
       return Optional.of(denied);
     }
@@ -56,11 +58,11 @@ final class LegacyRemount {
     long deadline = System.nanoTime() + EXIT_LIMIT.toNanos();
     do {
       Thread.sleep(50);
-      if (!Server.of(mount).equals(server)) {
+      if (!MountProcessId.of(mount).equals(mountProcessId)) {
         return Optional.empty();
       }
     } while (System.nanoTime() - deadline < 0);
-    return Optional.of("process " + server.pid() + " has not exited");
+    return Optional.of("process " + mountProcessId.pid() + " has not exited");
   }
 
   private static Optional<String> check(Path mount, ProcessHandle server)
@@ -80,7 +82,7 @@ final class LegacyRemount {
           .takeWhile(entry -> !entry.equals("/usr/bin") && !entry.equals("/bin"))
           .map(Path::of)
           .filter(Path::isAbsolute)
-          .anyMatch(new MountSubtree(mount)::contains)) {
+          .anyMatch(new MountPathFilter(mount)::contains)) {
         return Optional.of(
             "its PATH leads into the mount, which would hang the takeover of its version;"
                 + " unmount it and mount it again");
@@ -104,7 +106,7 @@ final class LegacyRemount {
       builder.environment().put(TRIAL_VARIABLE, "1");
       Process trial = builder.start();
       try {
-        if (!trial.waitFor(MountRecovery.START_LIMIT)) {
+        if (!trial.waitFor(MountTakeoverSettings.START_LIMIT)) {
           return Optional.of("the new process has not connected in time; check troupe status");
         }
       } finally {

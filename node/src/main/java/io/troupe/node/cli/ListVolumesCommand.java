@@ -21,7 +21,7 @@ import picocli.CommandLine.ParentCommand;
 /** {@code troupe lsvol}. */
 @Command(name = "lsvol", description = "List the volumes.", mixinStandardHelpOptions = true)
 final class ListVolumesCommand implements Callable<Integer> {
-  private static final int VOLUMES_AT_ONCE = 128;
+  private static final int MAX_CONCURRENT_VOLUMES = 128;
 
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
@@ -31,14 +31,14 @@ final class ListVolumesCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (Outside troupe =
-        Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
+    try (CliConnection troupe =
+        CliConnection.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
       List<VolumeRecord> volumes = troupe.await(troupe.admin().volumes());
       Map<VolumeId, Integer> roots = rootReplicas(troupe, volumes);
       ToIntFunction<VolumeRecord> replicas = v -> roots.getOrDefault(v.id(), v.policy().replicas());
       if (json) {
         System.out.println(
-            Json.of(volumes.stream().map(v -> json(v, replicas.applyAsInt(v))).toList()));
+            JsonOutput.of(volumes.stream().map(v -> json(v, replicas.applyAsInt(v))).toList()));
       } else {
         System.out.printf(
             "%-24s %-9s %11s %5s %6s %10s  %s%n",
@@ -48,7 +48,7 @@ final class ListVolumesCommand implements Callable<Integer> {
               "%-24s %-9s %11s %5d %6d %10d  %s%n",
               v.name(),
               v.state().name().toLowerCase(Locale.ROOT),
-              ByteSize.show(v.policy().striping().objectSizeBytes()),
+              ByteSize.format(v.policy().striping().objectSizeBytes()),
               v.policy().striping().width(),
               replicas.applyAsInt(v),
               v.partitions().size(),
@@ -60,16 +60,16 @@ final class ListVolumesCommand implements Callable<Integer> {
   }
 
   private static Map<String, Object> json(VolumeRecord volume, int replicas) {
-    Map<String, Object> all = new LinkedHashMap<>(Json.volume(volume));
+    Map<String, Object> all = new LinkedHashMap<>(JsonOutput.volume(volume));
     all.put("replicas", replicas);
     return all;
   }
 
   /** Omits the volumes whose root directory cannot be read, so that they are still listed. */
-  private static Map<VolumeId, Integer> rootReplicas(Outside troupe, List<VolumeRecord> volumes)
-      throws InterruptedException {
+  private static Map<VolumeId, Integer> rootReplicas(
+      CliConnection troupe, List<VolumeRecord> volumes) throws InterruptedException {
     Map<VolumeId, Integer> replicas = new ConcurrentHashMap<>();
-    Semaphore free = new Semaphore(VOLUMES_AT_ONCE);
+    Semaphore free = new Semaphore(MAX_CONCURRENT_VOLUMES);
     for (VolumeRecord v : volumes) {
       if (v.state() != VolumeRecord.State.ACTIVE) {
         continue;
@@ -91,7 +91,7 @@ final class ListVolumesCommand implements Callable<Integer> {
                     free.release();
                   });
     }
-    free.acquire(VOLUMES_AT_ONCE);
+    free.acquire(MAX_CONCURRENT_VOLUMES);
     return replicas;
   }
 }

@@ -4,15 +4,15 @@ import com.sun.security.auth.module.UnixSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.access.Grant;
-import io.troupe.actors.security.Bearer;
-import io.troupe.actors.security.Key;
+import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.KeyFile;
-import io.troupe.actors.security.Mode;
-import io.troupe.node.keys.LoginDesk;
-import io.troupe.node.keys.LoginWord;
-import io.troupe.sharding.security.LocalNodes;
-import io.troupe.sharding.security.OfficeWords;
-import io.troupe.sharding.security.Offices;
+import io.troupe.actors.security.SecurityMode;
+import io.troupe.actors.security.TlsCredentials;
+import io.troupe.node.keys.LoginRequestHandler;
+import io.troupe.node.keys.LoginString;
+import io.troupe.sharding.security.CaMessageCodec;
+import io.troupe.sharding.security.CertificateAuthorityClient;
+import io.troupe.sharding.security.LocalNodeKeyLocator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ import picocli.CommandLine.ParentCommand;
     mixinStandardHelpOptions = true)
 final class LoginCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
-  @ArgGroup private ProofOptions proof = new ProofOptions();
+  @ArgGroup private LoginCredentialOptions proof = new LoginCredentialOptions();
 
   @Parameters(
       paramLabel = "STRING",
@@ -55,72 +55,76 @@ final class LoginCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    LoginWord at = LoginWord.decode(word);
+    LoginString at = LoginString.decode(word);
     Config config = TroupeCommand.of(parent).load(ConfigFactory.empty());
-    Path note = LocalNodes.file(config, at.node()).toAbsolutePath();
-    KeyFile file = new KeyFile(out == null ? beside(note) : out.toAbsolutePath());
-    requireFree(file);
+    Path accessFile = LocalNodeKeyLocator.file(config, at.node()).toAbsolutePath();
+    KeyFile file = new KeyFile(out == null ? keyPathFor(accessFile) : out.toAbsolutePath());
+    requireReplaceable(file);
 
-    KeyPair pair = Key.pair();
+    KeyPair pair = TlsCredentials.generateKeyPair();
     UnixSystem self = new UnixSystem();
-    List<String> words =
+    List<String> fields =
         new ArrayList<>(
             List.of(
-                LoginDesk.LOGIN,
-                OfficeWords.of(pair.getPublic()),
+                LoginRequestHandler.LOGIN,
+                CaMessageCodec.encodePublicKey(pair.getPublic()),
                 Long.toString(self.getUid()),
                 Long.toString(self.getGid())));
-    words.addAll(proof.words(at.node()));
-    Optional<Key> shown = proof.certificate(config);
-    List<String> said;
+    fields.addAll(proof.requestFields(at.node()));
+    Optional<TlsCredentials> clientCertificate = proof.certificate(config);
+    List<String> reply;
     try {
-      said = Offices.ask(at.office(), at.trust(), shown, words.toArray(String[]::new));
+      reply =
+          CertificateAuthorityClient.request(
+              at.loginAddress(), at.trust(), clientCertificate, fields.toArray(String[]::new));
     } catch (IOException e) {
       throw new CommandFailure("cannot log in: " + e.getMessage(), e);
     }
-    Key key = OfficeWords.key(pair, said.getFirst());
-    requireFree(file);
+    TlsCredentials tlsCredentials = CaMessageCodec.key(pair, reply.getFirst());
+    requireReplaceable(file);
     if (Files.exists(file.path()) && Files.size(file.path()) == 0) {
       Files.delete(file.path()); // overwriting would keep its permissions
     }
-    file.write(key);
+    file.write(tlsCredentials);
 
     boolean isFound =
         out == null
             && KeyFile.of(config).isEmpty()
-            && pointTo(file, note, LocalNodes.complete(config, List.of(at.node())));
+            && registerKey(
+                file, accessFile, LocalNodeKeyLocator.withLocalKey(config, List.of(at.node())));
     System.out.printf(
         "Logged in as %s until %s. The key is in %s: subcommands and mounts use it with"
             + " --node %s%s%n",
-        key.bearer().map(Bearer::name).orElseThrow(),
-        key.certificate().getNotAfter().toInstant(),
+        tlsCredentials.subject().map(CertificateSubject::name).orElseThrow(),
+        tlsCredentials.certificate().getNotAfter().toInstant(),
         file.path(),
         at.node(),
         isFound ? "" : " --key " + file.path());
-    if (!said.get(1).equals("0")) {
+    if (!reply.get(1).equals("0")) {
       System.out.printf(
           "You are in more groups than a key can hold: the %s groups with the highest ids"
               + " are ignored%n",
-          said.get(1));
+          reply.get(1));
     }
     return 0;
   }
 
-  private static Path beside(Path note) throws IOException {
-    Files.createDirectories(note.resolveSibling(".").normalize());
-    return note.resolveSibling(String.valueOf(note.getFileName()).replaceFirst("\\.conf$", ".pem"));
+  private static Path keyPathFor(Path accessFile) throws IOException {
+    Files.createDirectories(accessFile.resolveSibling(".").normalize());
+    return accessFile.resolveSibling(
+        String.valueOf(accessFile.getFileName()).replaceFirst("\\.conf$", ".pem"));
   }
 
   /**
    * Checks that the key may be written to this file. Called before the password prompt, and again
    * before writing.
    */
-  private static void requireFree(KeyFile file) throws IOException {
+  private static void requireReplaceable(KeyFile file) throws IOException {
     if (!Files.isWritable(file.path().resolveSibling("."))) {
       throw new CommandFailure("cannot create " + file.path() + "; choose another file with --out");
     }
     if (Files.exists(file.path())
-        && !(isOfLogin(file) && file.isOf(Files.getOwner(Path.of("/proc/self"))))) {
+        && !(isLoginKey(file) && file.isOwnedByUserOrRoot(Files.getOwner(Path.of("/proc/self"))))) {
       throw new CommandFailure(
           file.path()
               + " exists and is not one of your login keys; choose another file with --out");
@@ -128,10 +132,14 @@ final class LoginCommand implements Callable<Integer> {
   }
 
   /** Whether the file contains a login key, or is empty as mktemp leaves it. */
-  private static boolean isOfLogin(KeyFile file) {
+  private static boolean isLoginKey(KeyFile file) {
     try {
       return (Files.isRegularFile(file.path()) && Files.size(file.path()) == 0)
-          || file.read().bearer().flatMap(Bearer::grant).filter(Grant::isLogin).isPresent();
+          || file.read()
+              .subject()
+              .flatMap(CertificateSubject::grant)
+              .filter(Grant::isLogin)
+              .isPresent();
     } catch (IOException e) {
       return false;
     }
@@ -141,16 +149,17 @@ final class LoginCommand implements Callable<Integer> {
    * Makes this key the default for the node. Returns false if subcommands already find another kind
    * of key, such as that of a node that this user runs.
    */
-  private static boolean pointTo(KeyFile file, Path note, Config found) throws IOException {
-    if (KeyFile.of(found).filter(former -> !isOfLogin(former)).isPresent()) {
+  private static boolean registerKey(KeyFile file, Path accessFile, Config found)
+      throws IOException {
+    if (KeyFile.of(found).filter(former -> !isLoginKey(former)).isPresent()) {
       return false;
     }
-    Path draft = Files.createTempFile(note.resolveSibling("."), ".login-", ".new");
+    Path temporary = Files.createTempFile(accessFile.resolveSibling("."), ".login-", ".new");
     try {
-      Files.writeString(draft, LocalNodes.text(Mode.TLS, file, ""));
-      Files.move(draft, note, StandardCopyOption.ATOMIC_MOVE);
+      Files.writeString(temporary, LocalNodeKeyLocator.text(SecurityMode.TLS, file, ""));
+      Files.move(temporary, accessFile, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      Files.deleteIfExists(draft);
+      Files.deleteIfExists(temporary);
     }
     return true;
   }

@@ -23,7 +23,7 @@ final class LsmCommand implements Runnable {
   @Spec private CommandSpec spec = CommandSpec.create();
 
   /** The directory argument of every subcommand. */
-  static final class Directory {
+  static final class StoreDirectoryArgument {
     @Parameters(
         paramLabel = "DIR",
         converter = StoreConverter.class,

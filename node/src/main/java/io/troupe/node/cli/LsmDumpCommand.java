@@ -17,7 +17,8 @@ import picocli.CommandLine.Option;
     description = "Print the entries of a store, including old versions and tombstones.",
     mixinStandardHelpOptions = true)
 final class LsmDumpCommand implements Callable<Integer> {
-  @Mixin private LsmCommand.Directory directory = new LsmCommand.Directory();
+  @Mixin
+  private LsmCommand.StoreDirectoryArgument directory = new LsmCommand.StoreDirectoryArgument();
 
   @Option(names = "--index", paramLabel = "NAME", description = "print only this index")
   private String index = "";
@@ -39,7 +40,7 @@ final class LsmDumpCommand implements Callable<Integer> {
   @Option(names = "--limit", paramLabel = "N", description = "print at most N entries")
   private long limit = Long.MAX_VALUE;
 
-  private boolean whole = true;
+  private boolean isComplete = true;
 
   @Override
   public Integer call() throws IOException {
@@ -49,10 +50,10 @@ final class LsmDumpCommand implements Callable<Integer> {
         choice,
         LsmDumpCommand::show,
         skipped -> {
-          whole = false;
+          isComplete = false;
           System.err.println("troupe: skipped: " + skipped);
         });
-    return whole ? 0 : 1;
+    return isComplete ? 0 : 1;
   }
 
   private static void show(Entry e) {

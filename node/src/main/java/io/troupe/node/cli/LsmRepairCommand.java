@@ -24,7 +24,8 @@ import picocli.CommandLine.Option;
     },
     mixinStandardHelpOptions = true)
 final class LsmRepairCommand implements Callable<Integer> {
-  @Mixin private LsmCommand.Directory directory = new LsmCommand.Directory();
+  @Mixin
+  private LsmCommand.StoreDirectoryArgument directory = new LsmCommand.StoreDirectoryArgument();
 
   @Option(names = "--dry-run", description = "report what would be done without changing anything")
   private boolean dryRun;
@@ -45,7 +46,8 @@ final class LsmRepairCommand implements Callable<Integer> {
       return 2;
     }
     report.losses().forEach(System.out::println);
-    LostParts.meaning(report.losses()).forEach(what -> System.out.println("MEANS   " + what));
+    StoreLossExplainer.explain(report.losses())
+        .forEach(what -> System.out.println("MEANS   " + what));
     report.notes().forEach(note -> System.out.println("NOTE    " + note));
     report.steps().forEach(step -> System.out.println((dryRun ? "would   " : "did     ") + step));
     System.out.println(

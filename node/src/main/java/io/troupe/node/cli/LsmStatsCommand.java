@@ -12,7 +12,8 @@ import picocli.CommandLine.Mixin;
     description = "Print the number of tables, bytes and entries in each level of a store.",
     mixinStandardHelpOptions = true)
 final class LsmStatsCommand implements Callable<Integer> {
-  @Mixin private LsmCommand.Directory directory = new LsmCommand.Directory();
+  @Mixin
+  private LsmCommand.StoreDirectoryArgument directory = new LsmCommand.StoreDirectoryArgument();
 
   @Override
   public Integer call() throws IOException {

@@ -17,7 +17,8 @@ final class LsmVerifyCommand implements Callable<Integer> {
   /** The file that identifies the store's node. The engine reports it as unknown. */
   private static final String OWNER = "owner";
 
-  @Mixin private LsmCommand.Directory directory = new LsmCommand.Directory();
+  @Mixin
+  private LsmCommand.StoreDirectoryArgument directory = new LsmCommand.StoreDirectoryArgument();
 
   @Override
   public Integer call() throws IOException {

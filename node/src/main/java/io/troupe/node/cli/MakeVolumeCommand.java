@@ -129,33 +129,33 @@ final class MakeVolumeCommand implements Callable<Integer> {
       throw new CommandFailure(String.valueOf(e.getMessage()), e);
     }
     int parts = partitions != null ? partitions : config.getInt("troupe.volume.partitions");
-    try (Outside troupe = Outside.connectAdmin(cluster, config)) {
+    try (CliConnection troupe = CliConnection.connectAdmin(cluster, config)) {
       OptionalInt metadata =
           metadataReplicas != null ? OptionalInt.of(metadataReplicas) : OptionalInt.empty();
       VolumeRecord v = troupe.await(troupe.admin().createVolume(name, policy, metadata, parts));
-      System.out.println(made(v));
+      System.out.println(describe(v));
       System.err.println(faultTolerance(troupe, v)); // scripts parse standard output
     }
     return 0;
   }
 
   /** Describes the new volume, distinguishing metadata replicas from data replicas. */
-  static String made(VolumeRecord v) {
+  static String describe(VolumeRecord v) {
     return "volume %s  object size %s, width %d, %s of content, metadata in %s on %s"
         .formatted(
             v.name(),
-            ByteSize.show(v.policy().striping().objectSizeBytes()),
+            ByteSize.format(v.policy().striping().objectSizeBytes()),
             v.policy().striping().width(),
             v.policy().replicas() == 1 ? "1 copy" : v.policy().replicas() + " copies",
-            Words.count(v.partitions().size(), "partition"),
-            Words.count(v.members().size(), "MRC"));
+            Pluralizer.count(v.partitions().size(), "partition"),
+            Pluralizer.count(v.members().size(), "MRC"));
   }
 
   /** The volume exists, so a DIR that fails now must not fail the command. */
-  private static String faultTolerance(Outside troupe, VolumeRecord volume)
+  private static String faultTolerance(CliConnection troupe, VolumeRecord volume)
       throws InterruptedException {
     try {
-      return FaultTolerance.of(volume, troupe.ask(troupe.admin()::status));
+      return FaultToleranceSummary.of(volume, troupe.awaitWithRetry(troupe.admin()::status));
     } catch (FsException | CommandFailure | IllegalStateException e) {
       return "The DIR did not report where the replicas are: see troupe status";
     }

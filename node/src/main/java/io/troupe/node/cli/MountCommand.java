@@ -5,12 +5,12 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.fuse.FuseMount;
 import io.troupe.fuse.FuseSettings;
-import io.troupe.fuse.Outage;
-import io.troupe.fuse.estate.Attempt;
-import io.troupe.fuse.estate.Inheritance;
-import io.troupe.fuse.estate.MountSubtree;
-import io.troupe.fuse.estate.Standby;
-import io.troupe.fuse.estate.Successor;
+import io.troupe.fuse.TakeoverOutageResponder;
+import io.troupe.fuse.takeover.HandoverDescriptors;
+import io.troupe.fuse.takeover.MountPathFilter;
+import io.troupe.fuse.takeover.MountRestartCommand;
+import io.troupe.fuse.takeover.RemountStandby;
+import io.troupe.fuse.takeover.TakeoverAttempt;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import java.io.IOException;
@@ -61,7 +61,7 @@ final class MountCommand implements Callable<Integer> {
       description = "return when the mount is usable; a background process serves it")
   private boolean background;
 
-  private final Optional<Attempt> attempt = Attempt.ofThisProcess();
+  private final Optional<TakeoverAttempt> attempt = TakeoverAttempt.ofThisProcess();
   private final CountDownLatch closed = new CountDownLatch(1);
 
   @Override
@@ -70,12 +70,12 @@ final class MountCommand implements Callable<Integer> {
       if (LegacyRemount.isTrial()) {
         return trial();
       }
-      Optional<Standby> standby = Standby.ofThisProcess();
+      Optional<RemountStandby> standby = RemountStandby.ofThisProcess();
       if (standby.isPresent()) {
         return remount(standby.get());
       }
-      Optional<Inheritance> left = Inheritance.ofThisProcess();
-      return left.isPresent() ? recover(left.get()) : mountFirst();
+      Optional<HandoverDescriptors> inherited = HandoverDescriptors.ofThisProcess();
+      return inherited.isPresent() ? recover(inherited.get()) : mountFirst();
     } finally {
       closed.countDown();
     }
@@ -91,7 +91,7 @@ final class MountCommand implements Callable<Integer> {
         BackgroundMount.isChild() ? Optional.of(BackgroundMount.ofChild()) : Optional.empty();
     Config config = loadSettings();
     FuseMount.check(directory);
-    try (Outside troupe = Outside.connect(cluster, config)) {
+    try (CliConnection troupe = CliConnection.connect(cluster, config)) {
       VolumeFileSystem fs = open(troupe, config);
       return serve(mount(fs, config, directory.toRealPath(), daemon), true, daemon);
     }
@@ -99,60 +99,67 @@ final class MountCommand implements Callable<Integer> {
 
   /** Checks the settings and the connection, without mounting. */
   private int trial() throws InterruptedException {
-    try (Outside troupe = Outside.connect(cluster, loadSettings())) {
+    try (CliConnection troupe = CliConnection.connect(cluster, loadSettings())) {
       var unused = troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
       return 0;
     }
   }
 
   /** Does everything that can fail while the old process still serves, and then takes over. */
-  private int remount(Standby standby) throws IOException, InterruptedException {
-    TakeOverPhases phases = new TakeOverPhases(Optional.empty());
+  private int remount(RemountStandby standby) throws IOException, InterruptedException {
+    TakeoverPhaseLogger phases = new TakeoverPhaseLogger(Optional.empty());
     try {
       Path mountPoint = standby.mountPoint();
       Config config = loadSettings();
       Optional<String> obstacle =
-          MountRecovery.obstacle(new MountSubtree(mountPoint), command(), config);
+          MountTakeoverSettings.obstacle(new MountPathFilter(mountPoint), command(), config);
       if (obstacle.isPresent()) {
         throw new CommandFailure(obstacle.get());
       }
       phases.finished("start");
-      try (Outside troupe = Outside.connect(cluster, config)) {
+      try (CliConnection troupe = CliConnection.connect(cluster, config)) {
         phases.finished("connect");
         VolumeFileSystem fs = open(troupe, config);
         var unused = troupe.await(fs.getAttributes(fs.root())).orThrow();
-        Successor successor = successor(mountPoint, config);
+        MountRestartCommand mountRestartCommand = successor(mountPoint, config);
         phases.finished("open");
         if (!standby.awaitTurn()) {
           return 0;
         }
         phases.finished("handover");
         FuseMount mount =
-            takeOver(troupe, fs, Inheritance.ofThisProcess().orElseThrow(), config, successor);
+            takeOver(
+                troupe,
+                fs,
+                HandoverDescriptors.ofThisProcess().orElseThrow(),
+                config,
+                mountRestartCommand);
         phases.finished("recover");
         return serve(mount, false, Optional.empty());
       }
     } catch (IOException | RuntimeException e) {
-      standby.reportFailure(Explanation.of(e).orElseGet(() -> Explanation.line(e.toString())));
+      standby.reportFailure(
+          ErrorMessageFormatter.of(e)
+              .orElseGet(() -> ErrorMessageFormatter.singleLine(e.toString())));
       throw e;
     }
   }
 
   /** Takes over after a crash. The supervisor repeats this if it fails. */
-  private int recover(Inheritance left) throws IOException, InterruptedException {
-    TakeOverPhases phases = new TakeOverPhases(attempt);
-    if (!left.isMounted()) {
+  private int recover(HandoverDescriptors inherited) throws IOException, InterruptedException {
+    TakeoverPhaseLogger phases = new TakeoverPhaseLogger(attempt);
+    if (!inherited.isMounted()) {
       return 0;
     }
-    Path mountPoint = left.estate().mount().directory();
+    Path mountPoint = inherited.state().mount().directory();
     Config config = loadSettings();
     phases.finished("start");
-    try (Outside troupe = reconnect(config, left)) {
+    try (CliConnection troupe = reconnect(config, inherited)) {
       phases.finished("connect");
       VolumeFileSystem fs = open(troupe, config);
       phases.finished("open");
       FuseMount mount;
-      if (left.channels().isEmpty()) {
+      if (inherited.channels().isEmpty()) {
         System.err.printf(
             "troupe: the process that served the mount on %s has died. Linux before 6.9"
                 + " cannot hand over a mount, so the volume is mounted again and programs must"
@@ -160,7 +167,7 @@ final class MountCommand implements Callable<Integer> {
             directory);
         mount = mount(fs, config, mountPoint, Optional.empty());
       } else {
-        mount = takeOver(troupe, fs, left, config, successor(mountPoint, config));
+        mount = takeOver(troupe, fs, inherited, config, successor(mountPoint, config));
       }
       phases.finished("recover");
       return serve(mount, false, Optional.empty());
@@ -170,24 +177,29 @@ final class MountCommand implements Callable<Integer> {
         throw e;
       }
       System.err.printf(
-          "troupe: cannot take over %s yet: %s%n", mountPoint, Explanation.of(e).orElse(""));
+          "troupe: cannot take over %s yet: %s%n",
+          mountPoint, ErrorMessageFormatter.of(e).orElse(""));
       GatewaySettings gateway = GatewaySettings.of(config.getConfig("troupe.gateway"));
       if (!gateway.isHard()
-          && !left.channels().isEmpty()
+          && !inherited.channels().isEmpty()
           && attempt.get().sinceCrash().compareTo(gateway.metadataTimeout()) > 0) {
-        Outage.failWaitingCalls(left);
+        TakeoverOutageResponder.failWaitingCalls(inherited);
       }
-      return Attempt.TEMPORARY_FAILURE;
+      return TakeoverAttempt.TEMPORARY_FAILURE;
     }
   }
 
   private FuseMount takeOver(
-      Outside troupe, VolumeFileSystem fs, Inheritance left, Config config, Successor successor)
+      CliConnection troupe,
+      VolumeFileSystem fs,
+      HandoverDescriptors inherited,
+      Config config,
+      MountRestartCommand mountRestartCommand)
       throws IOException, InterruptedException {
     try {
-      return FuseMount.takeOver(fs, left, settings(config), successor);
+      return FuseMount.takeOver(fs, inherited, settings(config), mountRestartCommand);
     } catch (IOException | RuntimeException e) {
-      if (left.isMounted()) {
+      if (inherited.isMounted()) {
         troupe.abandon(); // the next attempt needs the files and locks that this one has inherited
       }
       throw e;
@@ -195,23 +207,23 @@ final class MountCommand implements Callable<Integer> {
   }
 
   private Config loadSettings() {
-    return MountRecovery.load(TroupeCommand.of(parent), attempt);
+    return MountTakeoverSettings.load(TroupeCommand.of(parent), attempt);
   }
 
   private FuseSettings settings(Config config) {
     return FuseSettings.parse(config.getConfig("troupe.fuse"), volume);
   }
 
-  private Successor successor(Path mountPoint, Config config) throws IOException {
-    return MountRecovery.save(
-        new MountSubtree(mountPoint),
+  private MountRestartCommand successor(Path mountPoint, Config config) throws IOException {
+    return MountTakeoverSettings.save(
+        new MountPathFilter(mountPoint),
         command(),
         config,
         Optional.ofNullable(TroupeCommand.of(parent).file),
         cluster.node);
   }
 
-  private VolumeFileSystem open(Outside troupe, Config config) throws InterruptedException {
+  private VolumeFileSystem open(CliConnection troupe, Config config) throws InterruptedException {
     VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
     Path backlogs = Path.of(config.getString("troupe.stream.directory"));
     fs.keepBacklogsIn(
@@ -240,7 +252,7 @@ final class MountCommand implements Callable<Integer> {
       if (daemon.isPresent()) {
         daemon.get().reportReady(mounted);
       } else if (isFirst) {
-        Systemd.ofThisProcess().notifyReady("Mounted");
+        SystemdClient.ofThisProcess().notifyReady("Mounted");
       }
       end.await();
     }
@@ -250,12 +262,12 @@ final class MountCommand implements Callable<Integer> {
   private FuseMount mount(
       VolumeFileSystem fs, Config config, Path mountPoint, Optional<BackgroundMount> daemon)
       throws IOException {
-    MountOption.tellWhatIsHidden(directory);
+    MountOption.warnIfNotEmpty(directory);
     boolean takeOver =
         config.getBoolean("troupe.fuse.take-over")
-            && (daemon.isPresent() || !Systemd.ofThisProcess().preventsTakeOver());
+            && (daemon.isPresent() || !SystemdClient.ofThisProcess().preventsTakeOver());
     Optional<String> obstacle =
-        MountRecovery.obstacle(new MountSubtree(mountPoint), command(), config);
+        MountTakeoverSettings.obstacle(new MountPathFilter(mountPoint), command(), config);
     if (takeOver && obstacle.isPresent()) {
       System.err.println("troupe: this mount will end with its process: " + obstacle.get());
     }
@@ -274,13 +286,13 @@ final class MountCommand implements Callable<Integer> {
   }
 
   /** The supervisor of an earlier version gives up after six attempts, so this process retries. */
-  private Outside reconnect(Config config, Inheritance left)
+  private CliConnection reconnect(Config config, HandoverDescriptors inherited)
       throws IOException, InterruptedException {
     while (true) {
       try {
-        return Outside.connect(cluster, config);
+        return CliConnection.connect(cluster, config);
       } catch (FsException e) {
-        if (attempt.isPresent() || e.errno() != Errno.EIO || !left.isMounted()) {
+        if (attempt.isPresent() || e.errno() != Errno.EIO || !inherited.isMounted()) {
           throw e;
         }
         System.err.printf("troupe: cannot take over %s yet: %s%n", directory, e.detail());

@@ -21,7 +21,7 @@ record MountOption(String volume, Path directory) {
   }
 
   /** Warns if the mount would hide files. Call it before mounting, while they are still visible. */
-  static void tellWhatIsHidden(Path directory) {
+  static void warnIfNotEmpty(Path directory) {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       if (files.iterator().hasNext()) {
         System.err.printf(

@@ -7,13 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** A local path inside a mounted volume. */
-record MountedPath(Path real, MountTable.Mount mount) {
+record MountedPath(Path real, TroupeMountTable.Mount mount) {
   static MountedPath of(Path path) throws IOException {
     Path real = path.toRealPath();
     return new MountedPath(
         real,
-        MountTable.read()
-            .holding(real)
+        TroupeMountTable.read()
+            .containing(real)
             .orElseThrow(() -> new CommandFailure(path + " is not in a mounted Troupe volume")));
   }
 
@@ -26,7 +26,8 @@ record MountedPath(Path real, MountTable.Mount mount) {
    * Fetches the attributes from the cluster and checks that the inode matches. The mount may show
    * only a subtree, or a volume of another cluster.
    */
-  Attributes in(Outside troupe, TroupeVolume volume) throws IOException, InterruptedException {
+  Attributes verifyAndStat(CliConnection troupe, TroupeVolume volume)
+      throws IOException, InterruptedException {
     Object inode = Files.getAttribute(real, "unix:ino");
     Attributes known = troupe.await(volume.stat(inVolume()));
     if (!inode.equals(known.inode())) {

@@ -5,7 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.errors.Done;
-import io.troupe.node.runtime.ListedGroup;
+import io.troupe.node.runtime.ReplicationGroupInfo;
 import java.io.PrintStream;
 import java.util.Map;
 import java.util.Objects;
@@ -30,7 +30,7 @@ import picocli.CommandLine.ParentCommand;
             + " unreplicated files fail with EIO. If interrupted, run it again.",
     mixinStandardHelpOptions = true)
 final class NodeReplaceCommand implements Callable<Integer> {
-  @ParentCommand private @Nullable NodeCommand parent;
+  @ParentCommand private @Nullable RunNodeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
   @Option(
@@ -58,25 +58,28 @@ final class NodeReplaceCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     Config config = Objects.requireNonNull(parent).common().load(ConfigFactory.empty());
-    try (Outside troupe = Outside.connect(cluster, config)) {
-      DirectoryView view = troupe.ask(troupe.admin()::status);
-      Replacement start =
-          new Replacement(
-              view, PartitionName.replaced(view, oldName), PartitionName.running(view, newName));
-      Optional<String> objection = start.objection();
+    try (CliConnection troupe = CliConnection.connect(cluster, config)) {
+      DirectoryView view = troupe.awaitWithRetry(troupe.admin()::status);
+      NodeReplacementStatus start =
+          new NodeReplacementStatus(
+              view,
+              PartitionName.resolveReplacedNode(view, oldName),
+              PartitionName.resolveRunningNode(view, newName));
+      Optional<String> objection = start.refusalReason();
       if (objection.isPresent()) {
         throw new CommandFailure(objection.get());
       }
       request(troupe, start);
-      AtomicReference<Replacement> latest = new AtomicReference<>(start);
-      Following.untilDone(
+      AtomicReference<NodeReplacementStatus> latest = new AtomicReference<>(start);
+      ProgressPoller.untilDone(
           progress(),
           () -> {
-            Replacement now =
-                new Replacement(troupe.ask(troupe.admin()::status), start.old(), start.successor());
+            NodeReplacementStatus now =
+                new NodeReplacementStatus(
+                    troupe.awaitWithRetry(troupe.admin()::status), start.old(), start.successor());
             latest.set(now);
-            return new Following.Progress(
-                now.progress(troupe.ask(troupe.admin()::partitions)),
+            return new ProgressPoller.Progress(
+                now.progress(troupe.awaitWithRetry(troupe.admin()::partitions)),
                 noWait || now.pending().isEmpty());
           });
       report(Objects.requireNonNull(latest.get()));
@@ -88,9 +91,10 @@ final class NodeReplaceCommand implements Callable<Integer> {
     return json ? System.err : System.out;
   }
 
-  private void request(Outside troupe, Replacement start) throws InterruptedException {
+  private void request(CliConnection troupe, NodeReplacementStatus start)
+      throws InterruptedException {
     PartitionChange change = new PartitionChange.Replace(start.old(), start.successor());
-    for (ListedGroup group : start.toRequest()) {
+    for (ReplicationGroupInfo group : start.toRequest()) {
       send(
           troupe,
           group.name() + ": replacement requested",
@@ -114,27 +118,27 @@ final class NodeReplaceCommand implements Callable<Integer> {
   }
 
   /** Repeats an idempotent request while the DIR pauses for its own membership change. */
-  private void send(Outside troupe, String done, Supplier<CompletionStage<Done>> request)
+  private void send(CliConnection troupe, String done, Supplier<CompletionStage<Done>> request)
       throws InterruptedException {
-    Following.untilDone(
+    ProgressPoller.untilDone(
         progress(),
         () -> {
-          troupe.ask(request);
-          return new Following.Progress(done, true);
+          troupe.awaitWithRetry(request);
+          return new ProgressPoller.Progress(done, true);
         });
   }
 
-  private void report(Replacement end) {
+  private void report(NodeReplacementStatus end) {
     if (json) {
       System.out.println(
-          Json.of(
+          JsonOutput.of(
               Map.of(
                   "old",
                   end.old().toString(),
                   "new",
                   end.successor().toString(),
                   "pending",
-                  end.pending().stream().map(ListedGroup::name).toList(),
+                  end.pending().stream().map(ReplicationGroupInfo::name).toList(),
                   "blocked",
                   end.blocked())));
     } else {

@@ -16,50 +16,50 @@ import picocli.CommandLine.Command;
             + " OSDs, unreplicated files are migrated, and the OSD is replaced in one"
             + " replica set after another.",
     mixinStandardHelpOptions = true)
-final class OsdDrainCommand extends OsdLeavingCommand {
+final class OsdDrainCommand extends OsdEvacuationCommand {
   /**
    * How long to wait for the OSD's file count. It takes a few seconds, but older versions never
    * report it.
    */
-  private static final Duration COUNTING = Duration.ofSeconds(40);
+  private static final Duration FILE_COUNT_TIMEOUT = Duration.ofSeconds(40);
 
-  private long begunAt;
+  private long startNanos;
 
   @Override
-  NodeId node(DirectoryView view, String called) {
-    return PartitionName.running(view, called);
+  NodeId resolveNode(DirectoryView view, String nodeName) {
+    return PartitionName.resolveRunningNode(view, nodeName);
   }
 
   @Override
-  void begin(Outside troupe, DirectoryView view, NodeId node) throws InterruptedException {
-    troupe.ask(() -> troupe.client().drainOsd(node, true));
-    begunAt = System.nanoTime();
+  void submit(CliConnection troupe, DirectoryView view, NodeId node) throws InterruptedException {
+    troupe.awaitWithRetry(() -> troupe.client().drainOsd(node, true));
+    startNanos = System.nanoTime();
     System.err.println("OSD " + node + " drains; troupe osd undrain cancels this");
   }
 
   @Override
-  boolean isDone(OsdLeaving now) {
+  boolean isDone(OsdEvacuationStatus now) {
     return now.isDone()
         && (now.osd().flatMap(ServiceRecord::filesOnlyHere).isPresent()
-            ? isAtRest(now.osd().orElseThrow())
-            : System.nanoTime() - begunAt > COUNTING.toNanos());
+            ? hasNoPendingMigrations(now.osd().orElseThrow())
+            : System.nanoTime() - startNanos > FILE_COUNT_TIMEOUT.toNanos());
   }
 
   /** Whether no further files will be migrated off the OSD. */
-  static boolean isAtRest(ServiceRecord osd) {
+  static boolean hasNoPendingMigrations(ServiceRecord osd) {
     return osd.onlyHere().filter(bytes -> bytes == 0).isPresent()
         || osd.stays().isPresent()
         || osd.protocol() < Protocol.MOVES;
   }
 
   @Override
-  String text(OsdLeaving now) {
+  String progressText(OsdEvacuationStatus now) {
     return now.text() + files(now).map(f -> "; " + f + " left to migrate").orElse("");
   }
 
   @Override
-  String end(OsdLeaving now) {
-    leftOver(now)
+  String finalMessage(OsdEvacuationStatus now) {
+    remainingManualStep(now)
         .ifPresent(
             left -> {
               throw new CommandFailure(left);
@@ -68,11 +68,11 @@ final class OsdDrainCommand extends OsdLeavingCommand {
   }
 
   /** Returns what the operator must still do before stopping the node, if anything. */
-  static Optional<String> leftOver(OsdLeaving now) {
+  static Optional<String> remainingManualStep(OsdEvacuationStatus now) {
     Optional<Long> bytes = now.osd().flatMap(ServiceRecord::onlyHere);
     if (bytes.filter(b -> b == 0).isPresent()) {
       return now.osd()
-          .filter(osd -> OsdRow.keepsMetadata(now.view(), osd))
+          .filter(osd -> OsdTableRow.storesMetadata(now.view(), osd))
           .map(
               osd ->
                   ("OSD %s holds no more data, but its node stores metadata. Replace the node before"
@@ -89,7 +89,7 @@ final class OsdDrainCommand extends OsdLeavingCommand {
   }
 
   /** Describes the unreplicated files left on the OSD, if it has counted them. */
-  private static Optional<String> files(OsdLeaving now) {
+  private static Optional<String> files(OsdEvacuationStatus now) {
     return now.osd()
         .filter(osd -> osd.onlyHere().filter(bytes -> bytes > 0).isPresent())
         .flatMap(
@@ -101,7 +101,8 @@ final class OsdDrainCommand extends OsdLeavingCommand {
                                 ? "empty files"
                                 : "%s with one copy (%s)"
                                     .formatted(
-                                        Words.count(n, "file"),
-                                        OsdRow.show(osd.onlyHere().orElse(0L)))));
+                                        Pluralizer.count(n, "file"),
+                                        OsdTableRow.formatUnreplicated(
+                                            osd.onlyHere().orElse(0L)))));
   }
 }

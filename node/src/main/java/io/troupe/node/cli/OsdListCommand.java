@@ -17,7 +17,7 @@ import picocli.CommandLine.ParentCommand;
             + " and load.",
     mixinStandardHelpOptions = true)
 final class OsdListCommand implements Callable<Integer> {
-  @ParentCommand private @Nullable OsdCommand parent;
+  @ParentCommand private @Nullable OsdAdminCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
   @Option(names = "--json", description = "print JSON")
@@ -25,15 +25,16 @@ final class OsdListCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (Outside troupe =
-        Outside.connectAdmin(cluster, OsdCommand.of(parent).load(ConfigFactory.empty()))) {
-      List<OsdRow> rows =
-          OsdRow.of(
+    try (CliConnection troupe =
+        CliConnection.connectAdmin(
+            cluster, OsdAdminCommand.of(parent).load(ConfigFactory.empty()))) {
+      List<OsdTableRow> rows =
+          OsdTableRow.of(
               troupe.await(troupe.admin().status()), troupe.await(troupe.admin().partitions()));
       if (json) {
-        System.out.println(Json.of(rows.stream().map(OsdRow::json).toList()));
+        System.out.println(JsonOutput.of(rows.stream().map(OsdTableRow::json).toList()));
       } else {
-        System.out.print(OsdRow.HEAD);
+        System.out.print(OsdTableRow.HEADER);
         rows.forEach(r -> System.out.print(r.text()));
       }
     }

@@ -17,7 +17,7 @@ import picocli.CommandLine.ParentCommand;
     description = "Cancel a drain, so that the OSD receives new data again.",
     mixinStandardHelpOptions = true)
 final class OsdUndrainCommand implements Callable<Integer> {
-  @ParentCommand private @Nullable OsdCommand parent;
+  @ParentCommand private @Nullable OsdAdminCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
   @Parameters(
@@ -30,13 +30,14 @@ final class OsdUndrainCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (Outside troupe =
-        Outside.connectAdmin(cluster, OsdCommand.of(parent).load(ConfigFactory.empty()))) {
-      NodeId node = PartitionName.running(troupe.await(troupe.admin().status()), name);
-      troupe.ask(() -> troupe.admin().drainOsd(node, false));
+    try (CliConnection troupe =
+        CliConnection.connectAdmin(
+            cluster, OsdAdminCommand.of(parent).load(ConfigFactory.empty()))) {
+      NodeId node = PartitionName.resolveRunningNode(troupe.await(troupe.admin().status()), name);
+      troupe.awaitWithRetry(() -> troupe.admin().drainOsd(node, false));
       System.out.println(
           json
-              ? Json.of(Map.of("node", node.toString(), "drains", false))
+              ? JsonOutput.of(Map.of("node", node.toString(), "drains", false))
               : "OSD " + node + " is used again");
     }
     return 0;

@@ -13,8 +13,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
 /** {@code troupe partition move|add|remove|replace}. */
-abstract class PartitionChangeCommand extends ChangeCommand {
-  @ParentCommand private @Nullable PartitionCommand parent;
+abstract class PartitionChangeCommand extends MembershipChangeCommand {
+  @ParentCommand private @Nullable PartitionAdminCommand parent;
 
   @Parameters(
       index = "0",
@@ -27,49 +27,50 @@ abstract class PartitionChangeCommand extends ChangeCommand {
 
   @Override
   CommonOptions common() {
-    return PartitionCommand.of(parent);
+    return PartitionAdminCommand.of(parent);
   }
 
-  /** Returns the partitions to change. {@link #wish} may extend the list. */
-  List<PartitionName> concerned() {
+  /** Returns the partitions to change. {@link #requestedChange} may extend the list. */
+  List<PartitionName> affectedPartitions() {
     return List.of(new PartitionName(partition.volume(), partition.number()));
   }
 
-  PartitionName named() {
+  PartitionName partitionArgument() {
     return partition;
   }
 
   @Override
-  String what() {
-    List<PartitionName> all = concerned();
+  String targetName() {
+    List<PartitionName> all = affectedPartitions();
     return (all.size() == 1 ? "partition " : "each of the partitions ")
         + all.stream().map(PartitionName::toString).collect(Collectors.joining(", "));
   }
 
   @Override
-  void ask(Outside troupe, PartitionChange change) throws InterruptedException {
-    for (PartitionName p : concerned()) {
-      troupe.ask(() -> troupe.client().changePartition(p.volume(), p.number(), change));
+  void submit(CliConnection troupe, PartitionChange change) throws InterruptedException {
+    for (PartitionName p : affectedPartitions()) {
+      troupe.awaitWithRetry(() -> troupe.client().changePartition(p.volume(), p.number(), change));
     }
   }
 
   @Override
-  State look(Outside troupe) throws InterruptedException {
-    List<PartitionRow> rows =
-        PartitionRow.of(
-                troupe.ask(troupe.client()::status), troupe.ask(troupe.client()::partitions))
+  State fetchState(CliConnection troupe) throws InterruptedException {
+    List<PartitionTableRow> rows =
+        PartitionTableRow.of(
+                troupe.awaitWithRetry(troupe.client()::status),
+                troupe.awaitWithRetry(troupe.client()::partitions))
             .stream()
-            .filter(r -> concerned().contains(r.name()))
+            .filter(r -> affectedPartitions().contains(r.name()))
             .toList();
-    if (rows.size() < concerned().size()) {
-      throw new CommandFailure(what() + " no longer exists");
+    if (rows.size() < affectedPartitions().size()) {
+      throw new CommandFailure(targetName() + " no longer exists");
     }
     return new State(
-        rows.stream().map(PartitionRow::keptBy).toList(),
-        rows.stream().map(PartitionRow::text).collect(Collectors.joining()));
+        rows.stream().map(PartitionTableRow::membership).toList(),
+        rows.stream().map(PartitionTableRow::text).collect(Collectors.joining()));
   }
 
-  private abstract static class OfOneNode extends PartitionChangeCommand {
+  private abstract static class SingleNodeCommand extends PartitionChangeCommand {
     @Parameters(
         index = "1",
         paramLabel = "NODE",
@@ -81,10 +82,10 @@ abstract class PartitionChangeCommand extends ChangeCommand {
       name = "move",
       description = "Make another member the master of a partition.",
       mixinStandardHelpOptions = true)
-  static final class Move extends OfOneNode {
+  static final class Move extends SingleNodeCommand {
     @Override
-    Wish wish(DirectoryView view) {
-      return Wish.move(view, node);
+    RequestedGroupChange requestedChange(DirectoryView view) {
+      return RequestedGroupChange.move(view, node);
     }
   }
 
@@ -92,10 +93,10 @@ abstract class PartitionChangeCommand extends ChangeCommand {
       name = "add",
       description = "Add an MRC to the members of a partition.",
       mixinStandardHelpOptions = true)
-  static final class Add extends OfOneNode {
+  static final class Add extends SingleNodeCommand {
     @Override
-    Wish wish(DirectoryView view) {
-      return Wish.add(view, node);
+    RequestedGroupChange requestedChange(DirectoryView view) {
+      return RequestedGroupChange.add(view, node);
     }
   }
 
@@ -103,10 +104,10 @@ abstract class PartitionChangeCommand extends ChangeCommand {
       name = "remove",
       description = "Remove a member of a partition. The last member cannot be removed.",
       mixinStandardHelpOptions = true)
-  static final class Remove extends OfOneNode {
+  static final class Remove extends SingleNodeCommand {
     @Override
-    Wish wish(DirectoryView view) {
-      return Wish.remove(view, node);
+    RequestedGroupChange requestedChange(DirectoryView view) {
+      return RequestedGroupChange.remove(view, node);
     }
   }
 
@@ -129,26 +130,28 @@ abstract class PartitionChangeCommand extends ChangeCommand {
             "a running node with role mrc: its UUID, a prefix of the UUID, or its address")
     private String by = "";
 
-    private List<PartitionName> concerned = List.of();
+    private List<PartitionName> affectedPartitions = List.of();
 
     @Override
-    List<PartitionName> concerned() {
-      return concerned;
+    List<PartitionName> affectedPartitions() {
+      return affectedPartitions;
     }
 
     @Override
-    Wish wish(DirectoryView view) {
-      concerned =
-          named().isNumbered() ? super.concerned() : keptBy(PartitionName.lost(view, old), view);
-      return Wish.replace(view, old, by);
+    RequestedGroupChange requestedChange(DirectoryView view) {
+      affectedPartitions =
+          partitionArgument().isNumbered()
+              ? super.affectedPartitions()
+              : partitionsOf(PartitionName.resolveLostNode(view, old), view);
+      return RequestedGroupChange.replace(view, old, by);
     }
 
     /**
      * Returns all partitions of the volume that the node belongs to, because each needs the lost
      * node replaced.
      */
-    private List<PartitionName> keptBy(NodeId node, DirectoryView view) {
-      String name = named().volume();
+    private List<PartitionName> partitionsOf(NodeId node, DirectoryView view) {
+      String name = partitionArgument().volume();
       VolumeRecord volume =
           view.volume(name).orElseThrow(() -> new CommandFailure("no volume " + name));
       List<PartitionName> kept =

@@ -17,7 +17,7 @@ import picocli.CommandLine.ParentCommand;
     description = "List the partitions, their members, and how far each member has caught up.",
     mixinStandardHelpOptions = true)
 final class PartitionListCommand implements Callable<Integer> {
-  @ParentCommand private @Nullable PartitionCommand parent;
+  @ParentCommand private @Nullable PartitionAdminCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
   @Parameters(paramLabel = "VOLUME", arity = "0..1", description = "list only this volume")
@@ -28,20 +28,21 @@ final class PartitionListCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (Outside troupe =
-        Outside.connectAdmin(cluster, PartitionCommand.of(parent).load(ConfigFactory.empty()))) {
+    try (CliConnection troupe =
+        CliConnection.connectAdmin(
+            cluster, PartitionAdminCommand.of(parent).load(ConfigFactory.empty()))) {
       DirectoryView view = troupe.await(troupe.admin().status());
       if (volume != null && view.volume(volume).isEmpty()) {
         throw new CommandFailure("no volume " + volume + "; troupe lsvol lists them");
       }
-      List<PartitionRow> rows =
-          PartitionRow.of(view, troupe.await(troupe.admin().partitions())).stream()
+      List<PartitionTableRow> rows =
+          PartitionTableRow.of(view, troupe.await(troupe.admin().partitions())).stream()
               .filter(r -> volume == null || r.name().volume().equals(volume))
               .toList();
       if (json) {
-        System.out.println(Json.of(rows.stream().map(PartitionRow::json).toList()));
+        System.out.println(JsonOutput.of(rows.stream().map(PartitionTableRow::json).toList()));
       } else {
-        System.out.print(PartitionRow.HEAD);
+        System.out.print(PartitionTableRow.HEADER);
         rows.forEach(r -> System.out.print(r.text()));
       }
     }

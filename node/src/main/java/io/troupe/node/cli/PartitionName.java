@@ -3,7 +3,7 @@ package io.troupe.node.cli;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
-import io.troupe.node.runtime.ListedGroup;
+import io.troupe.node.runtime.ReplicationGroupInfo;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -44,21 +44,21 @@ record PartitionName(String volume, int number, boolean isNumbered) {
    *
    * @throws CommandFailure unless exactly one node matches
    */
-  static NodeId node(DirectoryView view, String text) {
-    return one(text, called(view, text));
+  static NodeId resolveNode(DirectoryView view, String text) {
+    return requireUnique(text, candidates(view, text));
   }
 
   /**
    * Resolves a node, preferring an online one, because a lost node may have had the same address.
    */
-  static NodeId running(DirectoryView view, String text) {
+  static NodeId resolveRunningNode(DirectoryView view, String text) {
     return preferred(view, text, ServiceStatus::online);
   }
 
   /**
    * Resolves a node, preferring an offline one, because its replacement may have the same address.
    */
-  static NodeId lost(DirectoryView view, String text) {
+  static NodeId resolveLostNode(DirectoryView view, String text) {
     return preferred(view, text, s -> !s.online());
   }
 
@@ -66,24 +66,24 @@ record PartitionName(String volume, int number, boolean isNumbered) {
    * Resolves an OSD to remove. Prefers a decommissioned OSD that is still in replica sets to the
    * node now at its address, so that a repeated command refers to the same OSD.
    */
-  static NodeId leaving(DirectoryView view, String text) {
+  static NodeId resolveLeavingOsd(DirectoryView view, String text) {
     List<ServiceStatus> left =
-        all(view, text).stream()
+        allMatches(view, text).stream()
             .filter(s -> s.record().isGivenUp() && !view.setsOf(s.record().node()).isEmpty())
             .toList();
-    return left.isEmpty() || called(view, text).stream().anyMatch(s -> !s.online())
-        ? lost(view, text)
-        : one(text, left);
+    return left.isEmpty() || candidates(view, text).stream().anyMatch(s -> !s.online())
+        ? resolveLostNode(view, text)
+        : requireUnique(text, left);
   }
 
   /**
    * Resolves a lost node that may already be decommissioned and whose replacement may have its
    * address. Among several offline nodes, prefers the one that is still in a group.
    */
-  static NodeId replaced(DirectoryView view, String text) {
-    List<ServiceStatus> all = all(view, text);
+  static NodeId resolveReplacedNode(DirectoryView view, String text) {
+    List<ServiceStatus> all = allMatches(view, text);
     List<ServiceStatus> offline = all.stream().filter(s -> !s.online()).toList();
-    List<ListedGroup> groups = ListedGroup.all(view);
+    List<ReplicationGroupInfo> groups = ReplicationGroupInfo.all(view);
     List<ServiceStatus> pending =
         offline.stream()
             .filter(
@@ -92,36 +92,36 @@ record PartitionName(String volume, int number, boolean isNumbered) {
                         || groups.stream()
                             .anyMatch(g -> g.record().keepers().contains(s.record().node())))
             .toList();
-    return one(
+    return requireUnique(
         text,
         Stream.of(pending, offline).filter(found -> !found.isEmpty()).findFirst().orElse(all));
   }
 
   private static NodeId preferred(
       DirectoryView view, String text, Predicate<ServiceStatus> preferred) {
-    List<ServiceStatus> all = called(view, text);
+    List<ServiceStatus> all = candidates(view, text);
     List<ServiceStatus> better = all.stream().filter(preferred).toList();
-    return one(text, better.isEmpty() ? all : better);
+    return requireUnique(text, better.isEmpty() ? all : better);
   }
 
   /**
    * Returns the matching nodes. Decommissioned nodes, which may still be members, are returned only
    * if no other node matches.
    */
-  private static List<ServiceStatus> called(DirectoryView view, String text) {
-    List<ServiceStatus> all = all(view, text);
+  private static List<ServiceStatus> candidates(DirectoryView view, String text) {
+    List<ServiceStatus> all = allMatches(view, text);
     List<ServiceStatus> kept = all.stream().filter(s -> !s.record().isGivenUp()).toList();
     return kept.isEmpty() ? all : kept;
   }
 
-  private static List<ServiceStatus> all(DirectoryView view, String text) {
+  private static List<ServiceStatus> allMatches(DirectoryView view, String text) {
     return view.services().stream()
         .filter(
             s -> s.record().node().toString().startsWith(text) || s.record().address().equals(text))
         .toList();
   }
 
-  private static NodeId one(String text, List<ServiceStatus> found) {
+  private static NodeId requireUnique(String text, List<ServiceStatus> found) {
     if (found.size() != 1) {
       throw new CommandFailure(
           found.isEmpty()

@@ -5,8 +5,8 @@ import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.FileNameEncoding;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.NameText;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Quota;
@@ -68,11 +68,12 @@ final class QuotaCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     List<Row> rows = new ArrayList<>();
-    try (Outside troupe = Outside.connect(cluster, of(this).load(ConfigFactory.empty()))) {
+    try (CliConnection troupe =
+        CliConnection.connect(cluster, of(this).load(ConfigFactory.empty()))) {
       List<String> names =
           volume != null
               ? List.of(volume)
-              : troupe.ask(troupe.client()::volumes).stream()
+              : troupe.awaitWithRetry(troupe.client()::volumes).stream()
                   .filter(v -> v.state() == VolumeRecord.State.ACTIVE)
                   .map(VolumeRecord::name)
                   .sorted()
@@ -84,7 +85,7 @@ final class QuotaCommand implements Callable<Integer> {
       }
     }
     if (json) {
-      System.out.println(Json.of(rows.stream().map(QuotaCommand::forMachines).toList()));
+      System.out.println(JsonOutput.of(rows.stream().map(QuotaCommand::toJson).toList()));
       return 0;
     }
     System.out.printf(ROW, "OF", "BYTES", "LIMIT", "FILES", "LIMIT", "NAME");
@@ -94,11 +95,11 @@ final class QuotaCommand implements Callable<Integer> {
       System.out.printf(
           ROW,
           r.kind(),
-          ByteSize.show(used.bytes()),
-          limit.bytes() == 0 ? "-" : ByteSize.show(limit.bytes()),
+          ByteSize.format(used.bytes()),
+          limit.bytes() == 0 ? "-" : ByteSize.format(limit.bytes()),
           used.files(),
           limit.files() == 0 ? "-" : Long.toString(limit.files()),
-          r.volume() + (r.name().isEmpty() ? "" : ":" + NameText.escape(r.name())));
+          r.volume() + (r.name().isEmpty() ? "" : ":" + FileNameEncoding.escape(r.name())));
     }
     return 0;
   }
@@ -106,13 +107,13 @@ final class QuotaCommand implements Callable<Integer> {
   private void add(List<Row> rows, String name, VolumeFileSystem fs) throws InterruptedException {
     for (Quota q : fs.quotas().list()) {
       if (all || !q.limit().isNone()) {
-        Optional<String> whose =
+        Optional<String> label =
             switch (q.account().kind()) {
               case VOLUME -> Optional.of("");
               case DIRECTORY -> pathOf(fs, q.account().id());
               case USER, GROUP -> Optional.of(Long.toString(q.account().id()));
             };
-        whose.ifPresent(w -> rows.add(new Row(name, w, q)));
+        label.ifPresent(w -> rows.add(new Row(name, w, q)));
       }
     }
   }
@@ -122,8 +123,8 @@ final class QuotaCommand implements Callable<Integer> {
       throws InterruptedException {
     Deque<String> names = new ArrayDeque<>();
     for (long at = directory; at != FileId.ROOT_INODE; ) {
-      Result<Attributes> above = TreeWalk.await(fs.lookup(at, Name.of("..")));
-      if (above instanceof Result.Failed<Attributes> f && TreeWalk.isGone(f)) {
+      Result<Attributes> above = DirectoryTreeWalker.await(fs.lookup(at, Name.of("..")));
+      if (above instanceof Result.Failed<Attributes> f && DirectoryTreeWalker.isGone(f)) {
         return Optional.empty();
       }
       names.push(nameOf(fs, above.orThrow().inode(), at));
@@ -136,22 +137,24 @@ final class QuotaCommand implements Callable<Integer> {
       throws InterruptedException {
     for (long after = 0; ; ) {
       DirectoryPage page =
-          TreeWalk.await(fs.readDirectory(parent, after, TreeWalk.PAGE_ENTRIES)).orThrow();
+          DirectoryTreeWalker.await(
+                  fs.readDirectory(parent, after, DirectoryTreeWalker.PAGE_ENTRIES))
+              .orThrow();
       Optional<DirectoryEntry> found =
           page.entries().stream().filter(e -> e.attributes().inode() == inode).findAny();
       if (found.isPresent() || page.last()) {
-        return found.map(e -> NameText.decode(e.name().bytes())).orElse("#" + inode);
+        return found.map(e -> FileNameEncoding.decode(e.name().bytes())).orElse("#" + inode);
       }
       after = page.next();
     }
   }
 
-  private static Map<String, Object> forMachines(Row r) {
+  private static Map<String, Object> toJson(Row r) {
     Quota q = r.quota();
     Map<String, Object> row = new LinkedHashMap<>();
     row.put("volume", r.volume());
     row.put("of", r.kind());
-    Json.putPath(row, "name", r.name());
+    JsonOutput.putPath(row, "name", r.name());
     row.put("bytes", q.used().bytes());
     row.put("limitBytes", q.limit().bytes());
     row.put("files", q.used().files());

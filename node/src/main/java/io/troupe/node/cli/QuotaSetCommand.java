@@ -95,11 +95,11 @@ final class QuotaSetCommand implements Callable<Integer> {
           spec.commandLine(), "specify only one of a directory, --user and --group");
     }
     Optional<Account> owner = owner();
-    try (Outside troupe =
-            Outside.connect(cluster(), QuotaCommand.of(parent).load(ConfigFactory.empty()));
+    try (CliConnection troupe =
+            CliConnection.connect(cluster(), QuotaCommand.of(parent).load(ConfigFactory.empty()));
         TroupeVolume volume = named.open(troupe)) {
       if (mounted.isPresent()) {
-        var unused = mounted.get().in(troupe, volume);
+        var unused = mounted.get().verifyAndStat(troupe, volume);
       }
       long directory = named.directory(troupe, volume);
       Account account =
@@ -112,7 +112,7 @@ final class QuotaSetCommand implements Callable<Integer> {
               account,
               new Amount(
                   bytes == null ? before.bytes() : bytes, files == null ? before.files() : files));
-      tell(owner.map(o -> o + " in ").orElse("") + named, find(volume, account));
+      printQuota(owner.map(o -> o + " in ").orElse("") + named, find(volume, account));
     }
     return 0;
   }
@@ -131,16 +131,16 @@ final class QuotaSetCommand implements Callable<Integer> {
         .orElse(new Quota(account, Amount.NONE, Amount.NONE));
   }
 
-  private static void tell(String who, Quota q) {
+  private static void printQuota(String label, Quota q) {
     if (q.limit().isNone()) {
-      System.out.println(who + " has no quota");
+      System.out.println(label + " has no quota");
       return;
     }
     System.out.printf(
         "%s has %s%s, and %d%s %s%n",
-        who,
-        ByteSize.show(q.used().bytes()),
-        q.limit().bytes() == 0 ? "" : " of " + ByteSize.show(q.limit().bytes()),
+        label,
+        ByteSize.format(q.used().bytes()),
+        q.limit().bytes() == 0 ? "" : " of " + ByteSize.format(q.limit().bytes()),
         q.used().files(),
         q.limit().files() == 0 ? "" : " of " + q.limit().files(),
         q.limit().files() == 0 && q.used().files() == 1 ? "file" : "files");
@@ -148,12 +148,15 @@ final class QuotaSetCommand implements Callable<Integer> {
 
   private Optional<Account> owner() throws IOException, InterruptedException {
     if (user != null) {
-      return Optional.of(Account.ofUser(number("passwd", user)));
+      return Optional.of(Account.ofUser(resolveId("passwd", user)));
     }
-    return group == null ? Optional.empty() : Optional.of(Account.ofGroup(number("group", group)));
+    return group == null
+        ? Optional.empty()
+        : Optional.of(Account.ofGroup(resolveId("group", group)));
   }
 
-  private static int number(String database, String name) throws IOException, InterruptedException {
+  private static int resolveId(String database, String name)
+      throws IOException, InterruptedException {
     if (name.matches("[0-9]{1,10}") && Long.parseLong(name) < 0xffff_ffffL) {
       return Integer.parseUnsignedInt(name);
     }

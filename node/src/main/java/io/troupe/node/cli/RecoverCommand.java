@@ -5,10 +5,10 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
-import io.troupe.node.runtime.Survivor;
+import io.troupe.node.runtime.QuorumLossRecovery;
 import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.downing.Door;
-import io.troupe.sharding.group.RecoveryVerdict;
+import io.troupe.sharding.downing.TcpLivenessProbe;
+import io.troupe.sharding.group.ForcedRecoveryVerdict;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -73,7 +73,7 @@ final class RecoverCommand implements Callable<Integer> {
       throw new CommandFailure("--json cannot ask for confirmation: add --yes or --dry-run");
     }
     Config config = TroupeCommand.of(parent).load(ConfigFactory.empty());
-    try (Survivor survivor = Survivor.open(data, config)) {
+    try (QuorumLossRecovery survivor = QuorumLossRecovery.open(data, config)) {
       DirectoryView catalog = catalog(survivor, config);
       Map<NodeId, String> lost = lost(survivor, catalog);
       if (node == null) {
@@ -91,10 +91,10 @@ final class RecoverCommand implements Callable<Integer> {
         survivor.recover(report.recoverable(), lost);
       }
       if (json) {
-        System.out.println(Json.of(report.json(recovers)));
+        System.out.println(JsonOutput.of(report.json(recovers)));
       } else if (recovers) {
         System.out.println(
-            "Recovered " + Words.count(report.recoverable().size(), "group") + ". Next:");
+            "Recovered " + Pluralizer.count(report.recoverable().size(), "group") + ". Next:");
         report.nextSteps().forEach(step -> System.out.println("  - " + step));
       }
       if (report.recoverable().isEmpty() && !report.findings().isEmpty()) {
@@ -105,7 +105,8 @@ final class RecoverCommand implements Callable<Integer> {
     return 0;
   }
 
-  private DirectoryView catalog(Survivor survivor, Config config) throws InterruptedException {
+  private DirectoryView catalog(QuorumLossRecovery survivor, Config config)
+      throws InterruptedException {
     if (node == null) {
       return survivor
           .catalog()
@@ -117,8 +118,8 @@ final class RecoverCommand implements Callable<Integer> {
     }
     ClusterOptions cluster = new ClusterOptions();
     cluster.node = node;
-    try (Outside troupe = Outside.connectAdmin(cluster, config)) {
-      DirectoryView view = troupe.ask(troupe.admin()::status);
+    try (CliConnection troupe = CliConnection.connectAdmin(cluster, config)) {
+      DirectoryView view = troupe.awaitWithRetry(troupe.admin()::status);
       if (view.service(survivor.node()).isEmpty()) {
         throw new CommandFailure(
             data
@@ -135,7 +136,10 @@ final class RecoverCommand implements Callable<Integer> {
    * continues elsewhere.
    */
   private static void requireNoLiveDir(NodeId self, DirectoryView catalog, Set<NodeId> lost) {
-    if (catalog.keepers().filter(k -> RecoveryVerdict.continuesWithout(self, k, lost)).isEmpty()) {
+    if (catalog
+        .keepers()
+        .filter(k -> ForcedRecoveryVerdict.continuesWithout(self, k, lost))
+        .isEmpty()) {
       return;
     }
     throw new CommandFailure(
@@ -143,7 +147,7 @@ final class RecoverCommand implements Callable<Integer> {
             + " add --node with the address of a running node");
   }
 
-  private Map<NodeId, String> lost(Survivor survivor, DirectoryView catalog) {
+  private Map<NodeId, String> lost(QuorumLossRecovery survivor, DirectoryView catalog) {
     String others =
         catalog.services().stream()
             .map(ServiceStatus::record)
@@ -157,7 +161,7 @@ final class RecoverCommand implements Callable<Integer> {
     for (String name : names) {
       NodeId id;
       try {
-        id = PartitionName.replaced(catalog, name);
+        id = PartitionName.resolveReplacedNode(catalog, name);
       } catch (CommandFailure e) {
         throw new CommandFailure("'" + name + "' does not identify one of the nodes " + others, e);
       }
@@ -185,7 +189,8 @@ final class RecoverCommand implements Callable<Integer> {
     }
     InetSocketAddress socket = ClusterNode.socket(address);
     return !socket.isUnresolved()
-        && Door.knock(socket).toCompletableFuture().join() == Door.Answer.OPENED;
+        && TcpLivenessProbe.probe(socket).toCompletableFuture().join()
+            == TcpLivenessProbe.Outcome.OPENED;
   }
 
   private void confirm() throws IOException {

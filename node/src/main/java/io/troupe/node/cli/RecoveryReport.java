@@ -3,9 +3,9 @@ package io.troupe.node.cli;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
-import io.troupe.node.runtime.ListedGroup;
-import io.troupe.node.runtime.Survivor;
-import io.troupe.sharding.group.RecoveryVerdict;
+import io.troupe.node.runtime.QuorumLossRecovery;
+import io.troupe.node.runtime.ReplicationGroupInfo;
+import io.troupe.sharding.group.ForcedRecoveryVerdict;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -16,17 +16,17 @@ import java.util.stream.Collectors;
  * The output of {@code troupe recover}.
  *
  * @param lost the nodes to be fenced, with their addresses
- * @param wasRepaired see {@link Survivor#wasRepaired}
+ * @param wasRepaired see {@link QuorumLossRecovery#wasRepaired}
  */
 record RecoveryReport(
     DirectoryView catalog,
     Map<NodeId, String> lost,
-    List<Survivor.Finding> findings,
+    List<QuorumLossRecovery.Finding> findings,
     boolean wasRepaired) {
-  List<ListedGroup> recoverable() {
+  List<ReplicationGroupInfo> recoverable() {
     return findings.stream()
-        .filter(f -> f.verdict() == RecoveryVerdict.RECOVER)
-        .map(Survivor.Finding::group)
+        .filter(f -> f.verdict() == ForcedRecoveryVerdict.RECOVER)
+        .map(QuorumLossRecovery.Finding::group)
         .toList();
   }
 
@@ -45,7 +45,7 @@ record RecoveryReport(
     return lines;
   }
 
-  private String outcome(Survivor.Finding finding) {
+  private String outcome(QuorumLossRecovery.Finding finding) {
     String survivors =
         finding.survivors().stream()
             .map(n -> catalog.service(n).map(s -> s.record().address()).orElse(n.toString()))
@@ -117,7 +117,7 @@ record RecoveryReport(
         recovered ? nextSteps() : List.of());
   }
 
-  private static Map<String, Object> json(Survivor.Finding finding) {
+  private static Map<String, Object> json(QuorumLossRecovery.Finding finding) {
     return Map.of(
         "name",
         finding.group().name(),

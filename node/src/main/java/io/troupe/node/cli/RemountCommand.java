@@ -1,7 +1,7 @@
 package io.troupe.node.cli;
 
-import io.troupe.fuse.estate.RemountRequests;
-import io.troupe.fuse.estate.Server;
+import io.troupe.fuse.takeover.MountProcessId;
+import io.troupe.fuse.takeover.RemountProtocol;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -29,10 +29,10 @@ final class RemountCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Path mount = directory.toRealPath();
-    if (MountTable.read().at(mount).isEmpty()) {
+    if (TroupeMountTable.read().at(mount).isEmpty()) {
       throw new CommandFailure("no Troupe volume is mounted on " + directory);
     }
-    Server before =
+    MountProcessId before =
         server(
             mount,
             "cannot be taken over (this needs troupe mount of release 0.2 or later, and Linux"
@@ -40,27 +40,28 @@ final class RemountCommand implements Callable<Integer> {
     Optional<String> failure;
     try {
       failure =
-          RemountRequests.areSupportedBy(mount)
-              ? RemountRequests.send(mount, before)
+          RemountProtocol.isSupportedBy(mount)
+              ? RemountProtocol.send(mount, before)
               : LegacyRemount.run(mount, before);
     } catch (IOException e) {
-      failure = Optional.of(Explanation.of(e).orElse(e.toString()) + "; see the mount's log");
+      failure =
+          Optional.of(ErrorMessageFormatter.of(e).orElse(e.toString()) + "; see the mount's log");
     }
     if (failure.isPresent()) {
       throw new CommandFailure("cannot remount " + directory + ": " + failure.get());
     }
-    Server now = server(mount, "was not taken over (see its log)");
+    MountProcessId now = server(mount, "was not taken over (see its log)");
     if (json) {
-      System.out.println(Json.of(Map.of("pid", now.pid())));
+      System.out.println(JsonOutput.of(Map.of("pid", now.pid())));
     } else {
       System.out.printf("Process %d serves %s now%n", now.pid(), directory);
     }
     return 0;
   }
 
-  private Server server(Path mount, String otherwise) {
+  private MountProcessId server(Path mount, String otherwise) {
     try {
-      return Server.of(mount);
+      return MountProcessId.of(mount);
     } catch (IOException e) {
       throw new CommandFailure(
           "the mount on %s %s; unmount it and mount it again".formatted(directory, otherwise), e);

@@ -28,8 +28,8 @@ final class RemoveVolumeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (Outside troupe =
-        Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
+    try (CliConnection troupe =
+        CliConnection.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
       if (force) {
         troupe.await(troupe.client().removeVolume(name));
       } else {
@@ -40,7 +40,7 @@ final class RemoveVolumeCommand implements Callable<Integer> {
     return 0;
   }
 
-  private void removeEmpty(Outside troupe) throws InterruptedException {
+  private void removeEmpty(CliConnection troupe) throws InterruptedException {
     try {
       troupe.await(troupe.client().removeEmptyVolume(name));
     } catch (FsException e) {

@@ -32,24 +32,24 @@ final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (Outside troupe =
-        Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
+    try (CliConnection troupe =
+        CliConnection.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
       DirectoryView view = troupe.await(troupe.admin().status());
       List<PartitionStatus> partitions = troupe.await(troupe.admin().partitions());
-      List<String> concerns = Concerns.of(view, partitions);
+      List<String> concerns = ClusterHealthWarnings.of(view, partitions);
       if (json) {
         System.out.println(
-            Json.of(
+            JsonOutput.of(
                 Map.of(
                     "services",
                     view.services().stream()
                         .filter(s -> !s.record().isGivenUp())
-                        .map(Json::service)
+                        .map(JsonOutput::service)
                         .toList(),
                     "volumes",
-                    view.volumes().stream().map(Json::volume).toList(),
+                    view.volumes().stream().map(JsonOutput::volume).toList(),
                     "copies",
-                    Copies.of(view, partitions).json(),
+                    ReplicaSetHealth.of(view, partitions).json(),
                     "concerns",
                     concerns)));
       } else {
@@ -78,8 +78,8 @@ final class StatusCommand implements Callable<Integer> {
           since(s),
           s.record().address(),
           String.join(",", s.record().roles().stream().map(Role::label).toList()),
-          ByteSize.show(s.record().capacityBytes()),
-          ByteSize.show(s.record().freeBytes()),
+          ByteSize.format(s.record().capacityBytes()),
+          ByteSize.format(s.record().freeBytes()),
           s.record().build().map(Build::version).orElse(""));
     }
     System.out.println();
@@ -93,16 +93,18 @@ final class StatusCommand implements Callable<Integer> {
   /** Returns the node's uptime or the time it has been silent, or an empty string if unknown. */
   private static String since(ServiceStatus s) {
     if (!s.online()) {
-      return s.silentMillis() == Long.MAX_VALUE ? "" : show(Duration.ofMillis(s.silentMillis()));
+      return s.silentMillis() == Long.MAX_VALUE
+          ? ""
+          : formatDuration(Duration.ofMillis(s.silentMillis()));
     }
     return s.record()
         .build()
-        .map(b -> show(Duration.between(b.started(), Instant.now())))
+        .map(b -> formatDuration(Duration.between(b.started(), Instant.now())))
         .orElse("");
   }
 
   /** Formats a duration in the largest unit that gives a value of at least two. */
-  static String show(Duration d) {
+  static String formatDuration(Duration d) {
     if (d.toDays() >= 2) {
       return d.toDays() + "d";
     }

@@ -1,6 +1,6 @@
 package io.troupe.node.cli;
 
-import io.troupe.node.config.Spelling;
+import io.troupe.node.config.SpellingNormalizer;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,12 +27,12 @@ import picocli.CommandLine.UnmatchedArgumentException;
     name = "troupe",
     description = "A distributed POSIX file system made of actors.",
     mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
+    versionProvider = ManifestVersionProvider.class,
     subcommandsRepeatable = false,
     footer = {"", "To get started: troupe up --mount DIR"},
     subcommands = {
-      UpCommand.class,
-      NodeCommand.class,
+      SingleNodeUpCommand.class,
+      RunNodeCommand.class,
       MakeVolumeCommand.class,
       ListVolumesCommand.class,
       ChangeVolumeCommand.class,
@@ -41,19 +41,19 @@ import picocli.CommandLine.UnmatchedArgumentException;
       UnmountCommand.class,
       RemountCommand.class,
       WatchCommand.class,
-      InfoCommand.class,
-      CheckCommand.class,
-      PartitionCommand.class,
-      ReplicasCommand.class,
-      DirectoryCommand.class,
-      OsdCommand.class,
+      FileInfoCommand.class,
+      ScrubCommand.class,
+      PartitionAdminCommand.class,
+      ReplicaCountCommand.class,
+      DirMembershipCommand.class,
+      OsdAdminCommand.class,
       DecommissionCommand.class,
-      DecommissionCommand.GiveUp.class,
+      DecommissionCommand.LegacyGiveUpAlias.class,
       RecoverCommand.class,
       InviteCommand.class,
       LoginCommand.class,
-      ClientCommand.class,
-      KeyCommand.class,
+      ClientKeyCommand.class,
+      KeyManagementCommand.class,
       QuotaCommand.class,
       AuditCommand.class,
       StatusCommand.class,
@@ -84,7 +84,7 @@ public final class TroupeCommand implements Runnable {
     line.setExecutionExceptionHandler(TroupeCommand::explain);
     line.setParameterExceptionHandler(TroupeCommand::explainUsage);
     try {
-      return line.execute(TokenFiles.expand(args));
+      return line.execute(TokenFileExpander.expand(args));
     } catch (CommandFailure e) {
       line.getErr().println("troupe: " + e.getMessage());
       return CommandLine.ExitCode.SOFTWARE;
@@ -130,7 +130,7 @@ public final class TroupeCommand implements Runnable {
   /** Expected failures get one line; anything else is a defect and keeps its stack trace. */
   private static int explain(Exception failure, CommandLine line, ParseResult parsed)
       throws Exception {
-    Optional<String> why = Explanation.of(failure);
+    Optional<String> why = ErrorMessageFormatter.of(failure);
     if (why.isEmpty()) {
       throw failure;
     }
@@ -156,7 +156,7 @@ public final class TroupeCommand implements Runnable {
     line.getErr()
         .printf(
             "troupe: %s%s; see %s --help%n",
-            Explanation.line(cause).replaceFirst("\\.$", ""),
+            ErrorMessageFormatter.singleLine(cause).replaceFirst("\\.$", ""),
             similar.isEmpty() ? "" : "; did you mean " + String.join(" or ", similar) + "?",
             spec.qualifiedName());
     return CommandLine.ExitCode.USAGE;
@@ -170,7 +170,7 @@ public final class TroupeCommand implements Runnable {
     return parent.subcommands().entrySet().stream()
         .filter(e -> !e.getValue().getCommandSpec().usageMessage().hidden())
         .map(Map.Entry::getKey)
-        .filter(name -> name.startsWith(typed) || Spelling.resembles(typed, name))
+        .filter(name -> name.startsWith(typed) || SpellingNormalizer.resembles(typed, name))
         .toList();
   }
 }

@@ -18,8 +18,8 @@ final class UnmountCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    MountTable.Mount mount =
-        MountTable.read()
+    TroupeMountTable.Mount mount =
+        TroupeMountTable.read()
             .at(directory.toAbsolutePath().normalize())
             .orElseThrow(() -> new CommandFailure("no Troupe volume is mounted on " + directory));
     // Root can use umount(8); other users need the setuid helper of libfuse.

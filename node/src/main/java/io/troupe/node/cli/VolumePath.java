@@ -16,7 +16,7 @@ record VolumePath(String volume, String path) {
         : new VolumePath(text.substring(0, colon), text.substring(colon + 1));
   }
 
-  TroupeVolume open(Outside troupe) throws InterruptedException {
+  TroupeVolume open(CliConnection troupe) throws InterruptedException {
     try {
       return troupe.await(troupe.client().openVolume(volume));
     } catch (FsException e) {
@@ -28,7 +28,7 @@ record VolumePath(String volume, String path) {
   }
 
   /** Returns the directory's inode, or throws if the path is not a directory. */
-  long directory(Outside troupe, TroupeVolume opened) throws InterruptedException {
+  long directory(CliConnection troupe, TroupeVolume opened) throws InterruptedException {
     Attributes found;
     try {
       found = troupe.await(opened.stat(path));

@@ -1,7 +1,7 @@
 package io.troupe.node.cli;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.fs.NameText;
+import io.troupe.actors.fs.FileNameEncoding;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.client.TroupeWatch;
 import io.troupe.gateway.watch.FileChange;
@@ -51,10 +51,10 @@ final class WatchCommand implements Callable<Integer> {
     if (!Files.isDirectory(mounted.real())) {
       throw new CommandFailure(path + " is not a directory; watch its parent directory");
     }
-    try (Outside troupe =
-            Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()));
+    try (CliConnection troupe =
+            CliConnection.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()));
         TroupeVolume volume = troupe.await(troupe.client().openVolume(mounted.mount().volume()))) {
-      var unused = mounted.in(troupe, volume);
+      var unused = mounted.verifyAndStat(troupe, volume);
       try (TroupeWatch watch =
           await(
               since == null
@@ -84,36 +84,36 @@ final class WatchCommand implements Callable<Integer> {
   }
 
   /** Joins strings, because {@link Path} accepts only characters that the locale can encode. */
-  private String below(String name) {
+  private String resolve(String name) {
     return name.isEmpty() ? path.toString() : path + "/" + name;
   }
 
   /** Scripts rely on backslashes staying as they are in a path that is valid UTF-8. */
   private static String printable(String path) {
-    return NameText.replaceInvalid(path).equals(path)
+    return FileNameEncoding.replaceInvalid(path).equals(path)
         ? path.replaceAll("\\p{Cntrl}", "?")
-        : NameText.escape(path);
+        : FileNameEncoding.escape(path);
   }
 
   String line(FileChange change) {
     String names =
-        change.from().map(from -> printable(below(from)) + " -> ").orElse("")
-            + printable(below(change.path()));
+        change.from().map(from -> printable(resolve(from)) + " -> ").orElse("")
+            + printable(resolve(change.path()));
     return "%s %-10s %s".formatted(change.cursor(), kind(change), names);
   }
 
   String json(FileChange change) {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("kind", kind(change));
-    Json.putPath(all, "path", below(change.path()));
-    change.from().ifPresent(from -> Json.putPath(all, "from", below(from)));
+    JsonOutput.putPath(all, "path", resolve(change.path()));
+    change.from().ifPresent(from -> JsonOutput.putPath(all, "from", resolve(from)));
     // For compatibility, these two fields have one U+FFFD per invalid sequence, not one per byte.
     FileChange valid = change.withValidPaths();
-    all.put("path", below(valid.path()));
-    valid.from().ifPresent(from -> all.put("from", below(from)));
+    all.put("path", resolve(valid.path()));
+    valid.from().ifPresent(from -> all.put("from", resolve(from)));
     all.put("inode", change.inode());
     all.put("time", change.time().toString());
     all.put("cursor", change.cursor());
-    return Json.of(all);
+    return JsonOutput.of(all);
   }
 }

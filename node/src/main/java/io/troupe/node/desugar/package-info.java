@@ -6,7 +6,7 @@
  * inlined their method handles. Until then each capturing lambda costs a call into the JVM, and the
  * handles themselves have to be generated and compiled. Most of a request's path stays in that
  * state for the first minutes of a process. Start reading at {@link
- * io.troupe.node.desugar.Desugar}.
+ * io.troupe.node.desugar.BytecodeDesugarer}.
  */
 @NullMarked
 package io.troupe.node.desugar;

@@ -1,6 +1,6 @@
 package io.troupe.node.login;
 
-import io.troupe.actors.security.Pem;
+import io.troupe.actors.security.PemCodec;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,9 +28,9 @@ import javax.security.auth.x500.X500Principal;
  * @param revoked the CRLs in the file, which are not verified because the operator supplied them
  */
 public record Issuers(X509TrustManager rules, List<CRL> revoked) {
-  private static final Pattern LIST =
+  private static final Pattern CRL_BLOCK =
       Pattern.compile("-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----");
-  private static final Pattern REST_OF_LIST = Pattern.compile("BEGIN X509 CRL|[\\x00-\\x08]");
+  private static final Pattern CRL_REMNANT = Pattern.compile("BEGIN X509 CRL|[\\x00-\\x08]");
 
   /** Reads a PEM file. The message of any exception names the file. */
   public static Issuers read(Path file) throws IOException {
@@ -39,10 +39,10 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
     }
     String text = Files.readString(file, StandardCharsets.ISO_8859_1);
     try {
-      List<CRL> revoked = lists(text);
+      List<CRL> revoked = parseCrls(text);
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
-      for (X509Certificate authority : believed(Pem.certificates(text), revoked)) {
+      for (X509Certificate authority : unrevoked(PemCodec.certificates(text), revoked)) {
         store.setCertificateEntry("authority-" + store.size(), authority);
       }
       TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
@@ -57,15 +57,15 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
    * Parses all CRLs and rejects a malformed one, because skipping it would admit revoked
    * certificates.
    */
-  private static List<CRL> lists(String text) throws GeneralSecurityException {
+  private static List<CRL> parseCrls(String text) throws GeneralSecurityException {
     List<CRL> lists = new ArrayList<>();
-    for (Matcher m = LIST.matcher(text); m.find(); ) {
+    for (Matcher m = CRL_BLOCK.matcher(text); m.find(); ) {
       lists.add(
           CertificateFactory.getInstance("X.509")
               .generateCRL(
                   new ByteArrayInputStream(m.group().getBytes(StandardCharsets.ISO_8859_1))));
     }
-    if (REST_OF_LIST.matcher(LIST.matcher(text).replaceAll("")).find()) {
+    if (CRL_REMNANT.matcher(CRL_BLOCK.matcher(text).replaceAll("")).find()) {
       throw new GeneralSecurityException(
           "a certificate revocation list is truncated or not in PEM format");
     }
@@ -73,14 +73,14 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
   }
 
   /** Removes revoked CAs and their subordinate CAs. */
-  private static List<X509Certificate> believed(List<X509Certificate> all, List<CRL> revoked) {
+  private static List<X509Certificate> unrevoked(List<X509Certificate> all, List<CRL> revoked) {
     List<X509Certificate> left = new ArrayList<>(all);
-    Set<X500Principal> gone = new HashSet<>();
+    Set<X500Principal> revokedSubjects = new HashSet<>();
     for (int depth = 0; depth < all.size(); depth++) {
       for (X509Certificate authority : List.copyOf(left)) {
-        if (gone.contains(authority.getIssuerX500Principal())
+        if (revokedSubjects.contains(authority.getIssuerX500Principal())
             || revoked.stream().anyMatch(list -> list.isRevoked(authority))) {
-          gone.add(authority.getSubjectX500Principal());
+          revokedSubjects.add(authority.getSubjectX500Principal());
           left.remove(authority);
         }
       }

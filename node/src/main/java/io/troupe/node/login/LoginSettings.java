@@ -24,15 +24,15 @@ public record LoginSettings(
     Optional<Path> plugins) {
   public static final String SECTION = "troupe.login";
 
-  private static final int HIGHEST_PORT = 65_535;
-  private static final Duration SHORTEST = Duration.ofSeconds(10);
-  private static final Duration LONGEST = Duration.ofDays(30);
+  private static final int MAX_PORT = 65_535;
+  private static final Duration MIN_LIFETIME = Duration.ofSeconds(10);
+  private static final Duration MAX_LIFETIME = Duration.ofDays(30);
 
   public LoginSettings {
     authentication = List.copyOf(authentication);
-    require(port >= 0 && port <= HIGHEST_PORT, "port must be at most " + HIGHEST_PORT);
+    require(port >= 0 && port <= MAX_PORT, "port must be at most " + MAX_PORT);
     require(
-        lifetime.compareTo(SHORTEST) >= 0 && lifetime.compareTo(LONGEST) <= 0,
+        lifetime.compareTo(MIN_LIFETIME) >= 0 && lifetime.compareTo(MAX_LIFETIME) <= 0,
         "lifetime must be 10s to 30d");
     require(lowestUid >= 1, "lowest-uid must be 1 or more: root cannot log in");
   }

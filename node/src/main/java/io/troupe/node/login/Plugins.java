@@ -45,7 +45,7 @@ public record Plugins(List<Authentication.Check> checks, UserMapping.Accounts ac
                 .open(config));
       }
       LoginSettings.text(config, "domain")
-          .map(UserDomain::new)
+          .map(UserDomainFilter::new)
           .ifPresent(domain -> checks.replaceAll(domain::appliedTo));
       return new Plugins(
           checks,
@@ -78,17 +78,17 @@ public record Plugins(List<Authentication.Check> checks, UserMapping.Accounts ac
   private static <T> T find(
       ServiceLoader<T> loader, Function<T, String> nameOf, String key, String name) {
     List<T> all = loader.stream().map(ServiceLoader.Provider::get).toList();
-    List<T> called = all.stream().filter(plugin -> name.equals(nameOf.apply(plugin))).toList();
-    if (called.size() != 1) {
+    List<T> matching = all.stream().filter(plugin -> name.equals(nameOf.apply(plugin))).toList();
+    if (matching.size() != 1) {
       throw new IllegalArgumentException(
           "%s.%s: %s plug-in is named '%s'; available: %s"
               .formatted(
                   LoginSettings.SECTION,
                   key,
-                  called.isEmpty() ? "no" : "more than one",
+                  matching.isEmpty() ? "no" : "more than one",
                   name,
                   String.join(", ", all.stream().map(nameOf).sorted().toList())));
     }
-    return called.getFirst();
+    return matching.getFirst();
   }
 }

@@ -9,8 +9,8 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Quota;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.Registry;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -32,14 +32,14 @@ public final class QuotaReader {
   private static final Logger LOG = LoggerFactory.getLogger(QuotaReader.class);
   private static final Duration REQUEST_LIMIT = Duration.ofSeconds(10);
 
-  private final Registry registry;
+  private final DirViewCache dirViewCache;
   private final Entities entities;
   private final Duration scrapeLimit;
   private final Map<VolumeId, Thread> running = new HashMap<>();
   private final Map<VolumeId, List<Quota>> latest = new ConcurrentHashMap<>();
 
-  public QuotaReader(Registry registry, Entities entities, Duration scrapeLimit) {
-    this.registry = registry;
+  public QuotaReader(DirViewCache dirViewCache, Entities entities, Duration scrapeLimit) {
+    this.dirViewCache = dirViewCache;
     this.entities = entities;
     this.scrapeLimit = scrapeLimit;
   }
@@ -48,7 +48,7 @@ public final class QuotaReader {
   public Map<String, List<Quota>> read() {
     long deadline = System.nanoTime() + scrapeLimit.toNanos();
     List<VolumeRecord> volumes =
-        registry.view().volumes().stream().filter(this::isReportedHere).toList();
+        dirViewCache.view().volumes().stream().filter(this::isReportedHere).toList();
     try {
       for (Thread thread : refresh(volumes)) {
         boolean unused = thread.join(Duration.ofNanos(deadline - System.nanoTime()));
@@ -64,7 +64,7 @@ public final class QuotaReader {
   private boolean isReportedHere(VolumeRecord volume) {
     return volume.state() == VolumeRecord.State.ACTIVE
         && volume.policy().features().contains(VolumeFeature.QUOTAS)
-        && volume.partitions().getFirst().keepers().contains(registry.self());
+        && volume.partitions().getFirst().keepers().contains(dirViewCache.self());
   }
 
   private synchronized List<Thread> refresh(List<VolumeRecord> volumes) {

@@ -4,8 +4,8 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.node.runtime.DataParts.Part;
-import io.troupe.node.runtime.DataParts.Verdict;
+import io.troupe.node.runtime.DataDirectoryValidator.StartDecision;
+import io.troupe.node.runtime.DataDirectoryValidator.StoreDirectory;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -30,16 +30,16 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   node.id        the node's UUID as text, written once
  *   node.lock      locked while a process owns the directory
- *   format         see {@link DataFormat}
- *   first-start    exists until the node has joined a cluster, see {@link FirstStart}
+ *   format         see {@link DataDirectoryFormat}
+ *   first-start    exists until the node has joined a cluster, see {@link FirstStartMarker}
  *   lsm/           the LSM store: journal, metadata, object index
- *   lsm/owner      the node that owns the LSM store, see {@link Owner}
+ *   lsm/owner      the node that owns the LSM store, see {@link StoreOwnerMarker}
  *   objects/       the object store's segments
  *   objects/owner  the node that owns the object store
  *   key.pem, authority.pem, keys, token.used, access.conf
- *                  see {@link Enrolment} and {@link NodeKeys}
+ *                  see {@link NodeKeyEnrolment} and {@link NodeKeyService}
  *   peers, address, cluster.id, fenced
- *                  see {@link Peers}
+ *                  see {@link ClusterPeerStore}
  * </pre>
  *
  * <p>If a part is missing or belongs to another node, opening fails and changes nothing. The write
@@ -53,22 +53,22 @@ public final class DataDirectory implements AutoCloseable {
    * The setting that accepts the permanent loss of a store. Its value is the UUID in the error
    * message.
    */
-  static final String GIVE_UP = "troupe.node.give-up";
+  static final String ACCEPT_LOSS_SETTING = "troupe.node.give-up";
 
-  private static final String NAME = "node.id";
-  private static final String SET_ASIDE = "lost-";
+  private static final String NODE_ID_FILE = "node.id";
+  private static final String LOST_PREFIX = "lost-";
   private static final String WITHOUT_CONTENT =
       "without its file data, and files whose only replica was there fail with EIO";
 
   private final Path root;
   private final NodeId node;
-  private final String giveUp;
+  private final String acceptedLoss;
   private final FileChannel lockFile;
 
-  private DataDirectory(Path root, NodeId node, String giveUp, FileChannel lockFile) {
+  private DataDirectory(Path root, NodeId node, String acceptedLoss, FileChannel lockFile) {
     this.root = root;
     this.node = node;
-    this.giveUp = giveUp;
+    this.acceptedLoss = acceptedLoss;
     this.lockFile = lockFile;
   }
 
@@ -81,24 +81,24 @@ public final class DataDirectory implements AutoCloseable {
    * Creates the directory if necessary, and locks it.
    *
    * @param osd whether the object store is required too
-   * @param giveUp the UUID of a lost part to continue without, or an empty string
+   * @param acceptedLoss the UUID of a lost part to continue without, or an empty string
    * @throws IOException if the directory cannot be created, is locked by another process, or has a
    *     part that is missing or belongs to another node
    */
-  public static DataDirectory open(Path path, boolean osd, String giveUp) throws IOException {
+  public static DataDirectory open(Path path, boolean osd, String acceptedLoss) throws IOException {
     Path root = path.toAbsolutePath().normalize();
     try {
-      return take(root, osd, giveUp);
+      return lockAndOpen(root, osd, acceptedLoss);
     } catch (IOException e) {
       // Some errors, such as a full disk, name no file.
       throw String.valueOf(e.getMessage()).contains(root.toString())
           ? e
-          : new IOException("cannot use the data directory " + root + ": " + why(e), e);
+          : new IOException("cannot use the data directory " + root + ": " + describe(e), e);
     }
   }
 
   /** Adds a reason to the two exceptions whose message is only the path of a parent directory. */
-  private static String why(IOException e) {
+  private static String describe(IOException e) {
     return switch (e) {
       case AccessDeniedException a -> "permission denied: " + a.getFile();
       case NoSuchFileException n -> n.getFile() + " cannot be created";
@@ -106,20 +106,21 @@ public final class DataDirectory implements AutoCloseable {
     };
   }
 
-  private static DataDirectory take(Path root, boolean osd, String giveUp) throws IOException {
+  private static DataDirectory lockAndOpen(Path root, boolean osd, String acceptedLoss)
+      throws IOException {
     try {
-      DataPermissions.createRoot(root);
+      DataDirectoryPermissions.createRoot(root);
     } catch (FileAlreadyExistsException e) {
       throw new IOException("data directory " + root + " is not a directory", e);
     }
-    DataFormat.check(root);
+    DataDirectoryFormat.check(root);
     FileChannel lockFile = FileChannel.open(root.resolve("node.lock"), CREATE, WRITE);
     try {
       lock(lockFile, root);
-      NodeId node = identify(root, osd, giveUp);
-      DataFormat.begin(root);
-      DataDirectory data = new DataDirectory(root, node, giveUp, lockFile);
-      DataPermissions.secure(root, List.of(data.lsm(), data.objects()));
+      NodeId node = identify(root, osd, acceptedLoss);
+      DataDirectoryFormat.markCurrent(root);
+      DataDirectory data = new DataDirectory(root, node, acceptedLoss, lockFile);
+      DataDirectoryPermissions.secure(root, List.of(data.lsm(), data.objects()));
       return data;
     } catch (IOException e) {
       lockFile.close();
@@ -139,56 +140,57 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static NodeId identify(Path root, boolean osd, String giveUp) throws IOException {
-    DataParts parts = look(root);
-    Verdict verdict = parts.node();
-    if (verdict instanceof Verdict.Refuse refused) {
-      check(refused, root, giveUp, "as a new node");
+  private static NodeId identify(Path root, boolean osd, String acceptedLoss) throws IOException {
+    DataDirectoryValidator parts = inspect(root);
+    StartDecision startDecision = parts.checkIdentity();
+    if (startDecision instanceof StartDecision.Refuse refused) {
+      requireLossAccepted(refused, root, acceptedLoss, "as a new node");
       // Move node.id last, so that a restart before then detects the same loss.
       setAside(parts.objects());
       setAside(parts.lsm());
-      Files.move(root.resolve(NAME), free(root, NAME + "." + SET_ASIDE));
-      DurableFile.syncDirectory(root);
-      LOG.warn("data={} node={} event=gave-up-node", root, giveUp);
-      verdict = new Verdict.Begin();
+      Files.move(root.resolve(NODE_ID_FILE), unusedPath(root, NODE_ID_FILE + "." + LOST_PREFIX));
+      DurableFileWriter.syncDirectory(root);
+      LOG.warn("data={} node={} event=gave-up-node", root, acceptedLoss);
+      startDecision = new StartDecision.Initialize();
     }
     NodeId node;
-    if (verdict instanceof Verdict.Open(NodeId known)) {
+    if (startDecision instanceof StartDecision.Open(NodeId known)) {
       node = known;
-      if (parts.name().isEmpty() && parts.lsm().filled()) {
-        LOG.warn("file={} node={} event=was-missing", root.resolve(NAME), node);
+      if (parts.nodeId().isEmpty() && parts.lsm().hasData()) {
+        LOG.warn("file={} node={} event=was-missing", root.resolve(NODE_ID_FILE), node);
       }
     } else {
       node = new NodeId(UUID.randomUUID());
-      DurableFile.makeDirectory(parts.lsm().path());
-      new Owner(node, Optional.empty()).write(parts.lsm().path());
+      DurableFileWriter.makeDirectory(parts.lsm().path());
+      new StoreOwnerMarker(node, Optional.empty()).write(parts.lsm().path());
     }
-    if (osd && look(root).content(node) instanceof Verdict.Refuse refused) {
-      check(refused, root, giveUp, WITHOUT_CONTENT);
+    if (osd && inspect(root).checkObjects(node) instanceof StartDecision.Refuse refused) {
+      requireLossAccepted(refused, root, acceptedLoss, WITHOUT_CONTENT);
       setAside(parts.objects());
-      new Owner(node, Optional.empty()).write(parts.lsm().path());
-      LOG.warn("data={} node={} objects={} event=gave-up-content", root, node, giveUp);
+      new StoreOwnerMarker(node, Optional.empty()).write(parts.lsm().path());
+      LOG.warn("data={} node={} objects={} event=gave-up-content", root, node, acceptedLoss);
     }
     return node;
   }
 
   /** Throws unless the operator has accepted this loss. */
-  private static void check(Verdict.Refuse refused, Path root, String giveUp, String then)
+  private static void requireLossAccepted(
+      StartDecision.Refuse refused, Path root, String acceptedLoss, String then)
       throws IOException {
     Optional<String> lost = refused.lost().map(UUID::toString);
-    if (lost.filter(giveUp::equals).isEmpty()) {
+    if (lost.filter(acceptedLoss::equals).isEmpty()) {
       throw new IOException(
           refused.why()
               + lost.map(
                       id ->
                           " If it is permanently lost, start once with -D%s=%s: the node then continues %s"
-                              .formatted(GIVE_UP, id, then))
+                              .formatted(ACCEPT_LOSS_SETTING, id, then))
                   .orElse(" To start a new node, use a data directory other than " + root));
     }
   }
 
-  private static DataParts look(Path root) throws IOException {
-    Path file = root.resolve(NAME);
+  private static DataDirectoryValidator inspect(Path root) throws IOException {
+    Path file = root.resolve(NODE_ID_FILE);
     Optional<NodeId> name = Optional.empty();
     if (Files.exists(file)) {
       String text = Files.readString(file).strip();
@@ -198,27 +200,28 @@ public final class DataDirectory implements AutoCloseable {
         throw new IOException(file + " does not contain a UUID: '" + text + "'", e);
       }
     }
-    return new DataParts(
+    return new DataDirectoryValidator(
         name,
         store(root),
         part(root.resolve("objects"), f -> f.startsWith("segment-")),
-        Files.exists(root.resolve(Peers.ADDRESSES)) || Files.exists(root.resolve(Peers.CLUSTER)));
+        Files.exists(root.resolve(ClusterPeerStore.ADDRESSES))
+            || Files.exists(root.resolve(ClusterPeerStore.CLUSTER)));
   }
 
   /** Whether a store was ever opened there. */
   static boolean hasStore(Path root) throws IOException {
-    return store(root).filled();
+    return store(root).hasData();
   }
 
-  private static Part store(Path root) throws IOException {
+  private static StoreDirectory store(Path root) throws IOException {
     return part(
         root.resolve("lsm"),
         f -> f.equals("CURRENT") || f.endsWith(".sst") || f.startsWith("wal-"));
   }
 
-  private static Part part(Path path, Predicate<String> isContent) throws IOException {
+  private static StoreDirectory part(Path path, Predicate<String> isContent) throws IOException {
     if (!Files.isDirectory(path)) {
-      return new Part(path, false, false, Optional.empty());
+      return new StoreDirectory(path, false, false, Optional.empty());
     }
     boolean filled = false;
     try (DirectoryStream<Path> files = Files.newDirectoryStream(path)) {
@@ -226,35 +229,35 @@ public final class DataDirectory implements AutoCloseable {
         filled |= isContent.test(f.getFileName().toString());
       }
     }
-    return new Part(path, true, filled, Owner.read(path));
+    return new StoreDirectory(path, true, filled, StoreOwnerMarker.read(path));
   }
 
   /** Moves a store's files into a new subdirectory, on the same disk. */
-  private static void setAside(Part part) throws IOException {
-    if (!part.there()) {
+  private static void setAside(StoreDirectory storeDirectory) throws IOException {
+    if (!storeDirectory.exists()) {
       return;
     }
     List<Path> found = new ArrayList<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(part.path())) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(storeDirectory.path())) {
       for (Path f : files) {
         String name = f.getFileName().toString();
-        if (!name.startsWith(SET_ASIDE) && !name.equals("lost+found")) {
+        if (!name.startsWith(LOST_PREFIX) && !name.equals("lost+found")) {
           found.add(f);
         }
       }
     }
     if (!found.isEmpty()) {
-      Path aside = Files.createDirectory(free(part.path(), SET_ASIDE));
+      Path aside = Files.createDirectory(unusedPath(storeDirectory.path(), LOST_PREFIX));
       for (Path f : found) {
         Files.move(f, aside.resolve(f.getFileName()));
       }
-      DurableFile.syncDirectory(aside);
-      DurableFile.syncDirectory(part.path());
+      DurableFileWriter.syncDirectory(aside);
+      DurableFileWriter.syncDirectory(storeDirectory.path());
       LOG.warn("directory={} event=set-aside", aside);
     }
   }
 
-  private static Path free(Path directory, String prefix) {
+  private static Path unusedPath(Path directory, String prefix) {
     int number = 1;
     while (Files.exists(directory.resolve(prefix + number))) {
       number++;
@@ -266,18 +269,20 @@ public final class DataDirectory implements AutoCloseable {
    * Records which parts belong together. Call it after the LSM store has been opened, but before
    * the node joins the cluster or opens its object store.
    *
-   * @param knowsContent whether the LSM store refers to file data
+   * @param indexHasFileData whether the LSM store refers to file data
    * @throws IOException if the markers cannot be written, or that file data is missing
    */
-  public void settle(boolean osd, boolean knowsContent) throws IOException {
-    DataParts parts = look(root);
-    if (osd && knowsContent && parts.unmarkedContent(node) instanceof Verdict.Refuse refused) {
-      check(refused, root, giveUp, WITHOUT_CONTENT);
+  public void recordOwnership(boolean osd, boolean indexHasFileData) throws IOException {
+    DataDirectoryValidator parts = inspect(root);
+    if (osd
+        && indexHasFileData
+        && parts.checkUnmarkedObjects(node) instanceof StartDecision.Refuse refused) {
+      requireLossAccepted(refused, root, acceptedLoss, WITHOUT_CONTENT);
     }
     try {
-      mark(parts, osd);
+      writeOwnerMarkers(parts, osd);
     } catch (IOException e) {
-      if (parts.name().isEmpty() || parts.lsm().owner().isPresent()) {
+      if (parts.nodeId().isEmpty() || parts.lsm().owner().isPresent()) {
         throw e;
       }
       // Continue without markers, like release 0.1. On a full disk the node must run so that files
@@ -286,20 +291,24 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private void mark(DataParts parts, boolean osd) throws IOException {
-    Optional<UUID> content = parts.lsm().owner().flatMap(Owner::objects);
-    if (content.isEmpty() && (osd || parts.objects().filled())) {
+  private void writeOwnerMarkers(DataDirectoryValidator parts, boolean osd) throws IOException {
+    Optional<UUID> content = parts.lsm().owner().flatMap(StoreOwnerMarker::objectStoreId);
+    if (content.isEmpty() && (osd || parts.objects().hasData())) {
       content =
-          parts.objects().owner().flatMap(Owner::objects).or(() -> Optional.of(UUID.randomUUID()));
-      DurableFile.makeDirectory(objects());
-      new Owner(node, content).write(objects());
+          parts
+              .objects()
+              .owner()
+              .flatMap(StoreOwnerMarker::objectStoreId)
+              .or(() -> Optional.of(UUID.randomUUID()));
+      DurableFileWriter.makeDirectory(objects());
+      new StoreOwnerMarker(node, content).write(objects());
     }
-    Owner owner = new Owner(node, content);
+    StoreOwnerMarker owner = new StoreOwnerMarker(node, content);
     if (parts.lsm().owner().filter(owner::equals).isEmpty()) {
       owner.write(lsm());
     }
-    if (parts.name().isEmpty()) {
-      DurableFile.write(root, NAME, node + "\n");
+    if (parts.nodeId().isEmpty()) {
+      DurableFileWriter.write(root, NODE_ID_FILE, node + "\n");
     }
   }
 

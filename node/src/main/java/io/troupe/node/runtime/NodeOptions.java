@@ -2,7 +2,7 @@ package io.troupe.node.runtime;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.Role;
-import io.troupe.node.keys.Token;
+import io.troupe.node.keys.JoinToken;
 import io.troupe.sharding.ClusterNode;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,7 +18,7 @@ import java.util.Set;
  * @param token the token with which the node fetches a key, if it needs one
  */
 public record NodeOptions(
-    Set<Role> roles, Path data, List<String> seeds, Config config, Optional<Token> token) {
+    Set<Role> roles, Path data, List<String> seeds, Config config, Optional<JoinToken> token) {
   public NodeOptions {
     roles = Set.copyOf(roles);
     seeds = seeds.stream().map(ClusterNode::hostPort).toList();

@@ -2,7 +2,7 @@ package io.troupe.node.runtime;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.carry.CarryingThread;
+import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.OsdSet;
@@ -16,8 +16,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.metrics.ClientActivity;
-import io.troupe.actors.security.Security;
+import io.troupe.actors.metrics.ClientOperationMetrics;
+import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.stream.StreamSettings;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
@@ -26,32 +26,32 @@ import io.troupe.fuse.FuseSettings;
 import io.troupe.gateway.client.Consistency;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.gateway.gate.Gate;
+import io.troupe.gateway.gate.ClientAuthorizationGate;
 import io.troupe.gateway.journal.JournalDirectory;
-import io.troupe.gateway.relay.DirectRequests;
+import io.troupe.gateway.relay.ClientRequestDispatcher;
 import io.troupe.gateway.relay.GatewayActor;
 import io.troupe.gateway.relay.RelayCommand;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.MrcRole;
-import io.troupe.node.config.Part;
-import io.troupe.node.metrics.Metrics;
+import io.troupe.node.config.SettingsSection;
+import io.troupe.node.metrics.MetricsServer;
 import io.troupe.node.metrics.QuotaReader;
 import io.troupe.osd.OsdRole;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.Scrubber;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.ClusterSettings;
-import io.troupe.sharding.DirectoryRole;
+import io.troupe.sharding.DirRole;
+import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Hosting;
-import io.troupe.sharding.Registry;
-import io.troupe.sharding.directory.DirectoryStore;
-import io.troupe.sharding.group.Groups;
-import io.troupe.sharding.link.NodePort;
-import io.troupe.sharding.link.RequestServer;
-import io.troupe.sharding.security.Signer;
-import io.troupe.sharding.security.Signpost;
+import io.troupe.sharding.directory.LocalDirStateReader;
+import io.troupe.sharding.group.ReplicationGroupHost;
+import io.troupe.sharding.link.LegacyRequestServer;
+import io.troupe.sharding.link.NodePortServer;
+import io.troupe.sharding.security.CapabilitySigner;
+import io.troupe.sharding.security.PortDiscoveryReply;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -93,45 +93,45 @@ public final class NodeRuntime implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
 
   /** On a busy machine, two phases of Pekko's shutdown may each run into their timeout of 10 s. */
-  private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final Duration READY_LIMIT = Duration.ofSeconds(30);
-  private static final Duration DIRECTORY_LIMIT = Duration.ofSeconds(10);
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration DIR_TIMEOUT = Duration.ofSeconds(10);
 
   /** Well below the 10 s after which Prometheus abandons a scrape by default. */
-  private static final Duration SCRAPE_LIMIT = Duration.ofSeconds(2);
+  private static final Duration SCRAPE_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Duration FOREVER = Duration.ofDays(10_000);
 
   private final DataDirectory data;
-  private final NodeKeys keys;
+  private final NodeKeyService keys;
   private final NodeOptions options;
   private final ActorSystem<SpawnProtocol.Command> system;
   private final Entities entities;
-  private final Groups groups;
+  private final ReplicationGroupHost replicationGroupHost;
   private final Optional<OsdRole> osd;
-  private final Optional<RequestServer> requests;
+  private final Optional<LegacyRequestServer> requests;
   private final Optional<TroupeClient> client;
-  private final RangeCopier copier;
+  private final ServerSideCopier copier;
   private final Deque<FuseMount> mounts = new ArrayDeque<>();
   private final CompletableFuture<Optional<String>> ended;
-  private Optional<Metrics> metrics = Optional.empty();
+  private Optional<MetricsServer> metrics = Optional.empty();
 
   private NodeRuntime(
       DataDirectory data,
-      NodeKeys keys,
+      NodeKeyService keys,
       NodeOptions options,
       ActorSystem<SpawnProtocol.Command> system,
       Entities entities,
-      Groups groups,
+      ReplicationGroupHost replicationGroupHost,
       Optional<OsdRole> osd,
-      Optional<RequestServer> requests,
+      Optional<LegacyRequestServer> requests,
       Optional<TroupeClient> client,
-      RangeCopier copier,
+      ServerSideCopier copier,
       CompletableFuture<Optional<String>> ended) {
     this.ended = ended;
     this.entities = entities;
-    this.groups = groups;
+    this.replicationGroupHost = replicationGroupHost;
     this.data = data;
     this.keys = keys;
     this.options = options;
@@ -142,7 +142,8 @@ public final class NodeRuntime implements AutoCloseable {
     this.copier = copier;
     system
         .getWhenTerminated()
-        .thenRun(() -> ended.complete(Optional.of(Startup.whyEvicted(system, data.node()))));
+        .thenRun(
+            () -> ended.complete(Optional.of(StartupWaiter.evictionReason(system, data.node()))));
   }
 
   /**
@@ -157,12 +158,12 @@ public final class NodeRuntime implements AutoCloseable {
         DataDirectory.open(
             options.data(),
             options.roles().contains(Role.OSD),
-            options.config().getString(DataDirectory.GIVE_UP));
+            options.config().getString(DataDirectory.ACCEPT_LOSS_SETTING));
     try {
       return start(options, data);
     } catch (IOException | InterruptedException | RuntimeException e) {
       data.close();
-      Optional<String> damage = StoreWatch.damage(data.lsm(), e);
+      Optional<String> damage = StoreHealthMonitor.corruptionMessage(data.lsm(), e);
       if (damage.isPresent()) {
         throw new IOException(damage.get(), e);
       }
@@ -172,9 +173,9 @@ public final class NodeRuntime implements AutoCloseable {
 
   private static NodeRuntime start(NodeOptions options, DataDirectory data)
       throws IOException, InterruptedException {
-    Peers peers = new Peers(data.root());
-    List<String> known = peers.read();
-    String host = ListenAddress.of(options.config(), options.seeds(), known);
+    ClusterPeerStore clusterPeerStore = new ClusterPeerStore(data.root());
+    List<String> known = clusterPeerStore.read();
+    String host = ListenAddressResolver.resolve(options.config(), options.seeds(), known);
     Config config = withStore(options.config(), data, host);
     ClusterSettings settings =
         new ClusterSettings(
@@ -183,16 +184,16 @@ public final class NodeRuntime implements AutoCloseable {
             data.node(),
             options.roles(),
             options.seeds(),
-            peers.places(),
-            peers,
+            clusterPeerStore.discoveryAddresses(),
+            clusterPeerStore,
             config);
     // After a full outage, the other nodes may be started much later.
     Duration limit = known.isEmpty() ? config.getDuration("troupe.node.join-timeout") : FOREVER;
-    NodeKeys keys = NodeKeys.of(options, data);
+    NodeKeyService keys = NodeKeyService.of(options, data);
     Optional<ActorSystem<SpawnProtocol.Command>> system = Optional.empty();
     try {
       system = Optional.of(join(settings, keys, data, limit));
-      return started(options, data, config, peers, keys, system.get());
+      return startRoles(options, data, config, clusterPeerStore, keys, system.get());
     } catch (IOException | InterruptedException | RuntimeException e) {
       system.ifPresent(ActorSystem::terminate);
       keys.close();
@@ -201,7 +202,7 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   private static ActorSystem<SpawnProtocol.Command> join(
-      ClusterSettings settings, NodeKeys keys, DataDirectory data, Duration limit)
+      ClusterSettings settings, NodeKeyService keys, DataDirectory data, Duration limit)
       throws InterruptedException {
     long begun = System.nanoTime();
     try {
@@ -221,7 +222,7 @@ public final class NodeRuntime implements AutoCloseable {
       Optional<String> why =
           System.nanoTime() - begun < limit.toNanos()
               ? Optional.empty()
-              : keys.whyRefused(settings.seeds());
+              : keys.refusalReason(settings.seeds());
       throw why.map(w -> new IllegalStateException("cannot join the cluster: " + w)).orElse(e);
     }
   }
@@ -230,23 +231,23 @@ public final class NodeRuntime implements AutoCloseable {
     Store store = LsmStores.get(system).store();
     if (roles.contains(Role.DIR)) {
       // Fail here if the DIR's state is corrupt, because its entity would retry the read forever.
-      var unused = DirectoryStore.isEmpty(system);
+      var unused = LocalDirStateReader.isEmpty(system);
     }
-    store.setVolunteers(CarryingThread::takeLast);
+    store.setVolunteers(CallerRunsThread::tryEnqueueBlocking);
     boolean osd = roles.contains(Role.OSD);
     try {
-      data.settle(osd, ObjectStore.isKnownTo(store));
+      data.recordOwnership(osd, ObjectStore.hasEntriesIn(store));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static NodeRuntime started(
+  private static NodeRuntime startRoles(
       NodeOptions options,
       DataDirectory data,
       Config config,
-      Peers peers,
-      NodeKeys keys,
+      ClusterPeerStore clusterPeerStore,
+      NodeKeyService keys,
       ActorSystem<SpawnProtocol.Command> system)
       throws IOException, InterruptedException {
     Optional<OsdRole> osd =
@@ -254,10 +255,10 @@ public final class NodeRuntime implements AutoCloseable {
             ? Optional.of(OsdRole.open(system, data.objects(), OsdId.of(data.node())))
             : Optional.empty();
     CompletableFuture<Optional<String>> ended = new CompletableFuture<>();
-    StoreWatch store =
-        new StoreWatch(
+    StoreHealthMonitor store =
+        new StoreHealthMonitor(
             LsmStores.get(system).store(), data.lsm(), why -> ended.complete(Optional.of(why)));
-    DirectoryRole directory = new DirectoryRole(system);
+    DirRole directory = new DirRole(system);
     List<Hosting<?>> hostings = new ArrayList<>();
     if (options.roles().contains(Role.DIR)) {
       hostings.add(directory.hosting());
@@ -268,7 +269,7 @@ public final class NodeRuntime implements AutoCloseable {
     osd.ifPresent(o -> hostings.add(o.hosting()));
     AtomicReference<@Nullable StreamEndpoint> endpoint = new AtomicReference<>();
     AtomicInteger requestPort = new AtomicInteger();
-    DiskLoad load = new DiskLoad(Path.of("/proc/self/io"), System::nanoTime);
+    DiskThroughputMeter load = new DiskThroughputMeter(Path.of("/proc/self/io"), System::nanoTime);
     Entities all =
         Entities.start(
             system,
@@ -281,20 +282,21 @@ public final class NodeRuntime implements AutoCloseable {
                     osd,
                     Optional.ofNullable(endpoint.get()),
                     requestPort.get(),
-                    keys.officePort(),
+                    keys.caPort(),
                     store,
                     load),
             hostings);
     directory.started(all);
-    Groups groups = Groups.start(system, data.node(), all, LsmStores.get(system).store());
-    boolean keepsDirectory = directory.isReplicated() && options.roles().contains(Role.DIR);
-    if (keepsDirectory) {
+    ReplicationGroupHost replicationGroupHost =
+        ReplicationGroupHost.start(system, data.node(), all, LsmStores.get(system).store());
+    boolean hostsReplicatedDir = directory.isReplicated() && options.roles().contains(Role.DIR);
+    if (hostsReplicatedDir) {
       // No timeout: a new cluster waits for the operator to start the other nodes.
-      Startup.await(system, data.node(), directory.takePart(all, groups));
+      StartupWaiter.await(system, data.node(), directory.participate(all, replicationGroupHost));
     }
-    mrc.ifPresent(m -> m.started(all, groups));
-    osd.ifPresent(o -> o.started(all, groups, StreamSettings.of(system)));
-    Signer signer = Signer.start(system, data.node());
+    mrc.ifPresent(m -> m.started(all, replicationGroupHost));
+    osd.ifPresent(o -> o.started(all, replicationGroupHost, StreamSettings.of(system)));
+    CapabilitySigner signer = CapabilitySigner.start(system, data.node());
     osd.ifPresent(
         o ->
             endpoint.set(
@@ -303,8 +305,8 @@ public final class NodeRuntime implements AutoCloseable {
                     StreamSettings.of(system),
                     config.getString("troupe.node.host"),
                     signer::secret)));
-    RangeCopier copier = new RangeCopier(system, all);
-    osd.ifPresent(o -> o.copiesBy(copier::copy));
+    ServerSideCopier copier = new ServerSideCopier(system, all);
+    osd.ifPresent(o -> o.setCopyRangeHandler(copier::copy));
     Optional<TroupeClient> client = Optional.empty();
     // Every node runs this cheap actor, so that the command line can connect to any node.
     ActorRef<RelayCommand> gateway =
@@ -312,32 +314,49 @@ public final class NodeRuntime implements AutoCloseable {
             GatewayActor.create(all),
             GatewayActor.NAME,
             DispatcherSelector.fromConfig("troupe.dispatchers.metadata"));
-    Security security = keys.security();
-    Optional<RequestServer> requests =
-        DirectRequests.serve(system, data.node(), all, gateway, Gate.start(system, all, signer));
+    TlsContext tlsContext = keys.security();
+    Optional<LegacyRequestServer> requests =
+        ClientRequestDispatcher.serve(
+            system, data.node(), all, gateway, ClientAuthorizationGate.start(system, all, signer));
     requests.ifPresent(
         r -> {
           requestPort.set(r.port());
-          security
+          tlsContext
               .key()
-              .ifPresent(key -> security.tellGuests(new Signpost(data.node(), r.port()).encode()));
+              .ifPresent(
+                  tlsCredentials ->
+                      tlsContext.setDiscoveryReply(
+                          new PortDiscoveryReply(data.node(), r.port()).encode()));
           system.getWhenTerminated().thenRun(r::close); // also if this start fails
         });
     if (options.roles().contains(Role.GATEWAY)) {
       client = Optional.of(TroupeClient.inProcess(system, all));
     }
     // After a full outage, the node also waits for the operator to start a majority.
-    boolean wasMember = !peers.read().isEmpty();
-    Startup.awaitRegistered(
-        system, data.node(), osd.isPresent(), keepsDirectory || wasMember ? FOREVER : READY_LIMIT);
-    peers.follow(Cluster.get(system.classicSystem()));
+    boolean wasMember = !clusterPeerStore.read().isEmpty();
+    StartupWaiter.awaitRegistered(
+        system,
+        data.node(),
+        osd.isPresent(),
+        hostsReplicatedDir || wasMember ? FOREVER : READY_TIMEOUT);
+    clusterPeerStore.track(Cluster.get(system.classicSystem()));
     LOG.info(
         "node={} roles={} address={} event=started",
         data.node(),
         options.roles(),
         ClusterNode.addressOf(system));
     return new NodeRuntime(
-            data, keys, options, system, all, groups, osd, requests, client, copier, ended)
+            data,
+            keys,
+            options,
+            system,
+            all,
+            replicationGroupHost,
+            osd,
+            requests,
+            client,
+            copier,
+            ended)
         .withMetrics(config);
   }
 
@@ -346,34 +365,40 @@ public final class NodeRuntime implements AutoCloseable {
    * one.
    */
   static Config withStore(Config config, DataDirectory data, String host) throws IOException {
-    Map<String, Object> decided = new HashMap<>();
-    decided.put("troupe.node.host", host);
-    decided.put("lsm-journal.directory", data.lsm().toString());
+    Map<String, Object> overrides = new HashMap<>();
+    overrides.put("troupe.node.host", host);
+    overrides.put("lsm-journal.directory", data.lsm().toString());
     // Only the MRC's changes use interval durability.
-    decided.put(
+    overrides.put(
         "lsm-journal.store.sync-interval",
         MetadataDurability.syncInterval(config.getConfig("troupe.mrc")));
     long disk = java.nio.file.Files.getFileStore(data.root()).getTotalSpace();
     if (disk < 8L << 30) {
-      decided.put("lsm-journal.store.wal-segment-size", "1MiB");
-      decided.put("lsm-journal.store.memtable-size", "4MiB");
-      decided.put("lsm-journal.store.table-size", "2MiB");
-      decided.put("lsm-journal.store.reserve", Long.toString(Math.max(8L << 20, disk / 12)));
+      overrides.put("lsm-journal.store.wal-segment-size", "1MiB");
+      overrides.put("lsm-journal.store.memtable-size", "4MiB");
+      overrides.put("lsm-journal.store.table-size", "2MiB");
+      overrides.put("lsm-journal.store.reserve", Long.toString(Math.max(8L << 20, disk / 12)));
     }
-    return ConfigFactory.parseMap(decided).withFallback(config);
+    return ConfigFactory.parseMap(overrides).withFallback(config);
   }
 
   /** Reports invalid settings before anything is started. */
   private static void checkSettings(NodeOptions options) {
-    Set<Part> parts =
-        EnumSet.of(Part.NODE, Part.SECURITY, Part.LEASES, Part.DIRECTORY, Part.DURABILITY);
+    Set<SettingsSection> parts =
+        EnumSet.of(
+            SettingsSection.NODE,
+            SettingsSection.SECURITY,
+            SettingsSection.LEASES,
+            SettingsSection.DIRECTORY,
+            SettingsSection.DURABILITY);
     for (Role role : options.roles()) {
       parts.addAll(
           switch (role) {
             case DIR -> Set.of();
-            case MRC -> Set.of(Part.METADATA);
-            case OSD -> Set.of(Part.CONTENT, Part.STREAMS);
-            case GATEWAY -> Set.of(Part.CLIENT, Part.STREAMS, Part.MOUNT);
+            case MRC -> Set.of(SettingsSection.METADATA);
+            case OSD -> Set.of(SettingsSection.CONTENT, SettingsSection.STREAMS);
+            case GATEWAY ->
+                Set.of(SettingsSection.CLIENT, SettingsSection.STREAMS, SettingsSection.MOUNT);
           });
     }
     parts.forEach(p -> p.check(options.config()));
@@ -386,14 +411,15 @@ public final class NodeRuntime implements AutoCloseable {
       Optional<OsdRole> osd,
       Optional<StreamEndpoint> endpoint,
       int requestPort,
-      int officePort,
-      StoreWatch store,
-      DiskLoad load) {
+      int caPort,
+      StoreHealthMonitor store,
+      DiskThroughputMeter load) {
     try {
       var disk = java.nio.file.Files.getFileStore(data.root());
       long capacity = osd.isPresent() ? osd.get().capacityBytes() : disk.getTotalSpace();
       // A node that cannot write must get no new files.
-      long free = store.free(osd.isPresent() ? osd.get().freeBytes() : disk.getUsableSpace());
+      long free =
+          store.availableBytes(osd.isPresent() ? osd.get().freeBytes() : disk.getUsableSpace());
       // Advertise role osd only once the object stream is listening.
       List<Role> roles =
           options.roles().stream()
@@ -409,13 +435,13 @@ public final class NodeRuntime implements AutoCloseable {
           free,
           Optional.of(Build.ofNodeStartedAt(Instant.ofEpochMilli(system.startTime()))),
           options.config().getString("troupe.node.zone"),
-          osd.flatMap(OsdRole::onlyHere),
-          osd.flatMap(OsdRole::filesOnlyHere),
-          osd.map(o -> o.found().damagedObjects()).orElse(0),
+          osd.flatMap(OsdRole::unreplicatedBytes),
+          osd.flatMap(OsdRole::unreplicatedFiles),
+          osd.map(o -> o.scrubResults().damagedObjects()).orElse(0),
           requestPort,
-          osd.flatMap(OsdRole::whyItStays),
+          osd.flatMap(OsdRole::drainBlockedReason),
           osd.isPresent() ? load.mibPerSecond() : 0,
-          officePort,
+          caPort,
           osd.flatMap(OsdRole::storageFault));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot determine the free space of " + data.root(), e);
@@ -426,22 +452,22 @@ public final class NodeRuntime implements AutoCloseable {
   private NodeRuntime withMetrics(Config config) {
     String address = config.getString("troupe.node.metrics");
     if (!address.isEmpty()) {
-      Registry registry = Registry.get(system);
+      DirViewCache dirViewCache = DirViewCache.get(system);
       Store store = LsmStores.get(system).store();
       metrics =
           Optional.of(
-              Metrics.serve(
+              MetricsServer.serve(
                   address,
-                  new Metrics.Sources(
+                  new MetricsServer.Sources(
                       node(),
-                      registry::view,
-                      () -> partitions(SCRAPE_LIMIT),
+                      dirViewCache::view,
+                      () -> partitions(SCRAPE_TIMEOUT),
                       store::stats,
-                      () -> behind().partitions(),
-                      () -> osd.map(OsdRole::found).orElse(Scrubber.Found.NOTHING),
-                      () -> osd.map(OsdRole::readsForOthers).orElse(0L),
-                      ClientActivity.of(system).orElseThrow(),
-                      new QuotaReader(registry, entities, SCRAPE_LIMIT)::read)));
+                      () -> catchUpStatus().partitions(),
+                      () -> osd.map(OsdRole::scrubResults).orElse(Scrubber.ScrubStats.NOTHING),
+                      () -> osd.map(OsdRole::redirectedReadsServed).orElse(0L),
+                      ClientOperationMetrics.of(system).orElseThrow(),
+                      new QuotaReader(dirViewCache, entities, SCRAPE_TIMEOUT)::read)));
     }
     return this;
   }
@@ -451,13 +477,14 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   /** Returns how far this node lags in its replicated groups. */
-  public Behind behind() {
-    return Behind.of(Registry.get(system).view(), node(), groups.progress());
+  public CatchUpStatus catchUpStatus() {
+    return CatchUpStatus.of(
+        DirViewCache.get(system).view(), node(), replicationGroupHost.progress());
   }
 
   /** Returns the replica sets that this node belongs to or is joining. */
-  public Set<Integer> sets() {
-    return Registry.get(system).view().setsOf(node()).stream()
+  public Set<Integer> assignedSets() {
+    return DirViewCache.get(system).view().setsOf(node()).stream()
         .map(OsdSet::number)
         .collect(Collectors.toSet());
   }
@@ -466,8 +493,8 @@ public final class NodeRuntime implements AutoCloseable {
    * Returns the sets in which this node's replica is complete, according to the masters' latest
    * reports. Empty if the DIR does not answer.
    */
-  public Set<Integer> wholeSets() {
-    return partitions(DIRECTORY_LIMIT).stream()
+  public Set<Integer> completeSets() {
+    return partitions(DIR_TIMEOUT).stream()
         .filter(p -> p.members().stream().anyMatch(m -> m.node().equals(node()) && m.isWhole()))
         .map(p -> OsdSet.ofLog(p.partition()))
         .filter(set -> set != 0)
@@ -492,8 +519,8 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   /** Whether this node is a member of any replicated group. */
-  public boolean keepsWithOthers() {
-    return !groups.progress().isEmpty();
+  public boolean isInReplicatedGroup() {
+    return !replicationGroupHost.progress().isEmpty();
   }
 
   public String address() {
@@ -504,7 +531,7 @@ public final class NodeRuntime implements AutoCloseable {
    * Completes when the node needs to be closed without a request: with the reason after a failure,
    * or empty when its last mount is gone.
    */
-  public CompletionStage<Optional<String>> whenEnded() {
+  public CompletionStage<Optional<String>> whenTerminated() {
     return ended;
   }
 
@@ -523,7 +550,7 @@ public final class NodeRuntime implements AutoCloseable {
    * belongs to the user of this process.
    */
   public void makeVolumeIfMissing(String name) throws InterruptedException {
-    if (Registry.get(system).view().volume(name).isPresent()) {
+    if (DirViewCache.get(system).view().volume(name).isPresent()) {
       return;
     }
     Config c = options.config().getConfig("troupe.volume");
@@ -576,7 +603,7 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   /** Makes the node terminate once all its volumes are unmounted. */
-  public void endWhenUnmounted() {
+  public void terminateWhenUnmounted() {
     var unused =
         CompletableFuture.allOf(
                 mounts.stream()
@@ -587,18 +614,18 @@ public final class NodeRuntime implements AutoCloseable {
 
   private static <T> T await(CompletionStage<T> stage) throws InterruptedException {
     try {
-      return stage.toCompletableFuture().get(READY_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+      return stage.toCompletableFuture().get(READY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | CompletionException e) {
       throw e.getCause() instanceof RuntimeException r ? r : new IllegalStateException(e);
     } catch (TimeoutException e) {
-      throw new IllegalStateException("no answer within " + READY_LIMIT.toSeconds() + " s", e);
+      throw new IllegalStateException("no answer within " + READY_TIMEOUT.toSeconds() + " s", e);
     }
   }
 
   @Override
   public void close() {
     ended.complete(Optional.empty());
-    metrics.ifPresent(Metrics::close);
+    metrics.ifPresent(MetricsServer::close);
     while (!mounts.isEmpty()) {
       try {
         mounts.pop().close();
@@ -610,10 +637,10 @@ public final class NodeRuntime implements AutoCloseable {
     copier.close();
     keys.close();
     osd.ifPresent(OsdRole::stopServing);
-    NodePort.of(system).ifPresent(NodePort::stopServing);
-    requests.ifPresent(RequestServer::close); // clients now use other nodes
+    NodePortServer.of(system).ifPresent(NodePortServer::stopServing);
+    requests.ifPresent(LegacyRequestServer::close); // clients now use other nodes
     try {
-      if (!ClusterNode.stop(system, STOP_LIMIT)) {
+      if (!ClusterNode.stop(system, STOP_TIMEOUT)) {
         LOG.warn("node={} event=stop-incomplete", data.node());
       }
     } catch (InterruptedException e) {

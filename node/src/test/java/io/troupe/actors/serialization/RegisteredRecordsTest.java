@@ -17,7 +17,7 @@ final class RegisteredRecordsTest {
       module.register(
           (id, type) -> {
             if (type.isRecord()) {
-              codecs.add(new RecordCodec(type, new Values(), Format.NEWEST));
+              codecs.add(new RecordCodec(type, new ValueCodec(), SerializationFormat.NEWEST));
             }
           });
     }

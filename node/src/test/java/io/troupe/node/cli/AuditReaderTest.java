@@ -2,7 +2,7 @@ package io.troupe.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.access.Rights;
+import io.troupe.actors.access.AccessBits;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.fs.FileTime;
@@ -30,17 +30,17 @@ final class AuditReaderTest {
         lost::add);
   }
 
-  private void note(int partition, int... seconds) {
+  private void append(int partition, int... seconds) {
     Arrays.stream(seconds)
         .forEach(
             s ->
                 logs.get(partition)
                     .add(
-                        AuditEntry.ofUse(Requester.UNKNOWN, 2, Rights.READ)
+                        AuditEntry.ofUse(Requester.UNKNOWN, 2, AccessBits.READ)
                             .at(new FileTime(s, 0))));
   }
 
-  private static List<Long> rest(AuditReader reader) throws InterruptedException {
+  private static List<Long> readRemaining(AuditReader reader) throws InterruptedException {
     List<Long> seconds = new ArrayList<>();
     for (Optional<AuditEntry> e = reader.next(); e.isPresent(); e = reader.next()) {
       seconds.add(e.get().at().seconds());
@@ -49,26 +49,26 @@ final class AuditReaderTest {
   }
 
   @Test
-  void mergesPartitionsByTimeAndGoesOnBehindACursor() throws InterruptedException {
-    note(0, 1, 4, 5, 6);
-    note(1, 2, 3, 7);
+  void mergesPartitionsByTimeAndResumesAfterCursor() throws InterruptedException {
+    append(0, 1, 4, 5, 6);
+    append(1, 2, 3, 7);
     AuditReader first = reader();
-    assertThat(rest(first)).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L);
+    assertThat(readRemaining(first)).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L);
 
-    note(1, 8);
+    append(1, 8);
     AuditReader second = reader();
-    second.goTo(first.cursor());
+    second.seek(first.cursor());
 
-    assertThat(rest(second)).containsExactly(8L);
-    assertThat(rest(first)).containsExactly(8L);
+    assertThat(readRemaining(second)).containsExactly(8L);
+    assertThat(readRemaining(first)).containsExactly(8L);
   }
 
   @Test
-  void saysHowManyWereDropped() throws InterruptedException {
-    note(0, 1, 2, 3);
+  void reportsNumberOfDroppedEntries() throws InterruptedException {
+    append(0, 1, 2, 3);
     dropped = 2;
 
-    assertThat(rest(reader())).containsExactly(3L);
+    assertThat(readRemaining(reader())).containsExactly(3L);
     assertThat(lost).containsExactly(2L);
   }
 }

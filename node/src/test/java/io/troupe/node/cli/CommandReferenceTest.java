@@ -15,7 +15,7 @@ final class CommandReferenceTest {
 
   @Test
   void thePageMatchesTheHelpTexts() throws IOException {
-    Files.writeString(GENERATED, CommandReference.render());
+    Files.writeString(GENERATED, CommandReferenceGenerator.render());
 
     assertThat(PAGE)
         .as("to update the page: cp node/target/commands.md docs/reference/commands.md")
@@ -35,7 +35,9 @@ final class CommandReferenceTest {
                 .getLast()
                 .<Object>getCommand())
         .isInstanceOf(KeyRevokeCommand.class);
-    assertThat(CommandReference.below(troupe.getCommandSpec()).map(CommandSpec::qualifiedName))
+    assertThat(
+            CommandReferenceGenerator.below(troupe.getCommandSpec())
+                .map(CommandSpec::qualifiedName))
         .contains("troupe decommission", "troupe key revoke")
         .doesNotContain("troupe give-up", "troupe key withdraw");
   }

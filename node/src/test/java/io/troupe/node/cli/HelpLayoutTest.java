@@ -33,7 +33,7 @@ final class HelpLayoutTest {
 
   @Test
   void linesFitAndNoSettingIsSplit() {
-    for (var command : CommandReference.below(troupe.getCommandSpec()).toList()) {
+    for (var command : CommandReferenceGenerator.below(troupe.getCommandSpec()).toList()) {
       String help = command.commandLine().getUsageMessage();
 
       assertThat(help).contains("-Dtroupe.node.port=2600");

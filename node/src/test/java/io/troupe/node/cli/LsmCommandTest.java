@@ -23,7 +23,7 @@ final class LsmCommandTest {
   @TempDir Path directory;
 
   @Test
-  void verifiesShowsAndCounts() throws IOException {
+  void verifiesDumpsAndPrintsStats() throws IOException {
     try (Store store = Store.open(directory, StoreOptions.small())) {
       for (int i = 0; i < 3; i++) {
         store.commitAndWait(
@@ -64,7 +64,7 @@ final class LsmCommandTest {
   }
 
   @Test
-  void repairs() throws IOException {
+  void repairsADamagedLog() throws IOException {
     try (Store store = Store.open(directory, StoreOptions.small())) {
       for (int i = 0; i < 3; i++) {
         store.commitAndWait(

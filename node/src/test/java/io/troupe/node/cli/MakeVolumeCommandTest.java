@@ -38,19 +38,19 @@ final class MakeVolumeCommandTest {
   }
 
   @Test
-  void copiesOfContentAreToldBesideThoseOfMetadata() {
-    assertThat(MakeVolumeCommand.made(volume(1, 3)))
+  void reportsDataAndMetadataReplicasSeparately() {
+    assertThat(MakeVolumeCommand.describe(volume(1, 3)))
         .isEqualTo(
             "volume v  object size 4.0 KiB, width 1, 1 copy of content, metadata in 1 partition on"
                 + " 3 MRCs");
-    assertThat(MakeVolumeCommand.made(volume(3, 1)))
+    assertThat(MakeVolumeCommand.describe(volume(3, 1)))
         .isEqualTo(
             "volume v  object size 4.0 KiB, width 1, 3 copies of content, metadata in 1 partition"
                 + " on 1 MRC");
   }
 
   @Test
-  void takesTheModesThatChmodTakes() {
+  void acceptsOctalModes() {
     MakeVolumeCommand.ModeConverter mode = new MakeVolumeCommand.ModeConverter();
 
     assertThat(List.of(mode.convert("0"), mode.convert("755"), mode.convert("1777")))
@@ -80,11 +80,12 @@ final class MakeVolumeCommandTest {
         new DirectoryView(
             ViewVersion.NONE, three.services(), List.of(), three.keepers(), Protocol.NEWEST, sets);
 
-    assertThat(FaultTolerance.of(volume(2, 3), view))
+    assertThat(FaultToleranceSummary.of(volume(2, 3), view))
         .endsWith("any 1 node (replicas: data 2 and a witness, metadata 3, DIR 3)");
-    assertThat(FaultTolerance.warning(2, view)).isEmpty();
-    assertThat(FaultTolerance.warning(2, cluster(2, 1, 2)).orElseThrow()).contains("third node");
-    assertThat(FaultTolerance.warning(1, cluster(2, 1, 2))).isEmpty();
+    assertThat(FaultToleranceSummary.warning(2, view)).isEmpty();
+    assertThat(FaultToleranceSummary.warning(2, cluster(2, 1, 2)).orElseThrow())
+        .contains("third node");
+    assertThat(FaultToleranceSummary.warning(1, cluster(2, 1, 2))).isEmpty();
   }
 
   @ParameterizedTest
@@ -95,7 +96,8 @@ final class MakeVolumeCommandTest {
     "2, 3, 3, 5, 'unavailable if either is lost: upgrade all nodes'",
     "3, 3, 1, 5, 'takes 3 DIR replicas (replicas: data 3, metadata 3, DIR 1)'",
   })
-  void saysWhatTheVolumeSurvives(int data, int metadata, int dirs, int hosts, String end) {
-    assertThat(FaultTolerance.of(volume(data, metadata), cluster(5, dirs, hosts))).endsWith(end);
+  void reportsFaultTolerance(int data, int metadata, int dirs, int hosts, String end) {
+    assertThat(FaultToleranceSummary.of(volume(data, metadata), cluster(5, dirs, hosts)))
+        .endsWith(end);
   }
 }

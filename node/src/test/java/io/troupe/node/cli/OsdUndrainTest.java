@@ -8,7 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import java.io.ByteArrayOutputStream;
@@ -49,9 +49,9 @@ final class OsdUndrainTest {
   }
 
   @Test
-  void takesADrainBackAndMayBeSaidTwice() throws Exception {
+  void cancelsADrainAndIsIdempotent() throws Exception {
     Config config =
-        Configuration.load(
+        ConfigurationLoader.load(
             Optional.empty(),
             Map.of("troupe.node.port", "0", "troupe.security", "none"),
             ConfigFactory.empty());

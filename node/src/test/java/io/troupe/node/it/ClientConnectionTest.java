@@ -10,7 +10,7 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import java.io.IOException;
@@ -37,7 +37,7 @@ final class ClientConnectionTest {
   @TempDir Path dir;
 
   private Config config(String security, String host, int port) {
-    return Configuration.load(
+    return ConfigurationLoader.load(
         Optional.empty(),
         Map.of(
             "troupe.security",
@@ -92,14 +92,14 @@ final class ClientConnectionTest {
   @Test
   @SuppressWarnings("try") // the first node is closed early, and the second only has to run
   void keepsItsFilesWhileANodeWithoutLinksIsUpgraded() throws Exception {
-    int inner = FreePort.find();
-    int outer = FreePort.find();
+    int inner = FreePortFinder.find();
+    int outer = FreePortFinder.find();
     Config config = config("none", "127.0.0.1", outer);
     NodeRuntime old =
         node(
             ConfigFactory.parseString("pekko.remote.artery.bind.port = " + inner)
                 .withFallback(config));
-    OldNodePort forwarder = new OldNodePort(outer, inner);
+    LegacyNodeProxy forwarder = new LegacyNodeProxy(outer, inner);
     try (old;
         forwarder;
         TroupeClient client = TroupeClient.connect(old.address(), config)) {

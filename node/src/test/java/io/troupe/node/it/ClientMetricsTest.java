@@ -9,7 +9,7 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.testkit.Eventually;
@@ -66,9 +66,9 @@ final class ClientMetricsTest {
 
   @Test
   void countsOperationsBytesSessionsAndQuotas() throws Exception {
-    endpoint = "127.0.0.1:" + FreePort.find();
+    endpoint = "127.0.0.1:" + FreePortFinder.find();
     Config config =
-        Configuration.load(
+        ConfigurationLoader.load(
             Optional.empty(),
             Map.of(
                 "troupe.node.port",

@@ -15,7 +15,7 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.testkit.LongTest;
@@ -44,7 +44,7 @@ final class ClientQuotasTest {
   @Test
   void aQuotaCoversEarlierHardLinksAndPreallocation(@TempDir Path dir) throws Exception {
     Config config =
-        Configuration.load(
+        ConfigurationLoader.load(
             Optional.empty(),
             Map.of("troupe.node.port", "0", "troupe.security", "none"),
             ConfigFactory.empty());

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
-import io.troupe.testkit.TestLength;
+import io.troupe.testkit.SuiteLength;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,21 +27,21 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests that none of four mounts of a volume returns stale data, with kernel caching enabled.
- * {@code -Dpairs=N} sets the number of rounds for each kind in {@link Pairs}.
+ * {@code -Dpairs=N} sets the number of rounds for each kind in {@link CrossMountCoherenceChecker}.
  */
 @RequiresMount
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
 @LongTest
 final class CoherentMountsTest {
-  private static final int PAIRS = Integer.getInteger("pairs", TestLength.of(12, 60));
+  private static final int PAIRS = Integer.getInteger("pairs", SuiteLength.of(12, 60));
 
   private final List<Path> mounts = new ArrayList<>();
-  private Optional<SharedVolume> volume = Optional.empty();
+  private Optional<MultiMountFixture> volume = Optional.empty();
 
   @BeforeAll
   void mount(@TempDir Path dir) throws IOException {
-    SharedVolume shared = new SharedVolume(dir);
+    MultiMountFixture shared = new MultiMountFixture(dir);
     volume = Optional.of(shared);
     mounts.add(shared.first());
     for (int i = 0; i < 3; i++) {
@@ -51,7 +51,7 @@ final class CoherentMountsTest {
 
   @AfterAll
   void unmount() {
-    volume.ifPresent(SharedVolume::close);
+    volume.ifPresent(MultiMountFixture::close);
   }
 
   /** Creates a directory and returns its path in each mount. */
@@ -60,13 +60,13 @@ final class CoherentMountsTest {
     return mounts.stream().map(m -> m.resolve(name)).toList();
   }
 
-  private static void atOnce(List<Path> places, IntFunction<String> script) {
+  private static void runConcurrently(List<Path> places, IntFunction<String> script) {
     String all =
         IntStream.range(0, places.size())
             .mapToObj(
                 i -> "(set -e; cd %s; %s) & p%d=$!\n".formatted(places.get(i), script.apply(i), i))
             .collect(Collectors.joining());
-    Shell.run(
+    ShellRunner.run(
         Path.of("/"),
         all
             + IntStream.range(0, places.size())
@@ -76,9 +76,11 @@ final class CoherentMountsTest {
 
   @ParameterizedTest
   @EnumSource
-  void whatHasReturnedIsSeenByTheNextCallOfEachMount(Pairs.Kind kind) throws IOException {
-    try (Pairs pairs = new Pairs(directory(kind.name()))) {
-      pairs.run(kind, PAIRS);
+  void completedChangeIsVisibleToEveryMount(CrossMountCoherenceChecker.ChangeKind kind)
+      throws IOException {
+    try (CrossMountCoherenceChecker crossMountCoherenceChecker =
+        new CrossMountCoherenceChecker(directory(kind.name()))) {
+      crossMountCoherenceChecker.run(kind, PAIRS);
     }
   }
 
@@ -90,40 +92,41 @@ final class CoherentMountsTest {
     int version = 0;
     for (int size : List.of(9000, 9000, 5000, 8192)) {
       String content = "(yes $i.%d || :) | head -c %d".formatted(++version, size);
-      Shell.run(in.getFirst(), "for i in $(seq 10 39); do %s > $i; done".formatted(content));
+      ShellRunner.run(in.getFirst(), "for i in $(seq 10 39); do %s > $i; done".formatted(content));
       String expected =
-          Shell.run(Path.of("/"), "for i in $(seq 10 39); do %s; done | cksum".formatted(content));
+          ShellRunner.run(
+              Path.of("/"), "for i in $(seq 10 39); do %s; done | cksum".formatted(content));
 
-      assertThat(Shell.run(in.get(1), "cat * | cksum")).isEqualTo(expected);
+      assertThat(ShellRunner.run(in.get(1), "cat * | cksum")).isEqualTo(expected);
     }
   }
 
   @Test
   @Requires(Prerequisite.ACL)
-  void whoIsLetInByAListIsLetInAndKeptOutAtOnce() throws IOException {
+  void aclChangesTakeEffectImmediately() throws IOException {
     List<Path> in = directory("acl");
     String reads =
         "(cd %s && setpriv --reuid 1234 --regid 1234 --clear-groups cat f)".formatted(in.get(1));
 
-    Shell.run(
+    ShellRunner.run(
         in.getFirst(),
         "set -e; touch f; chmod 600 f; for i in 1 2 3 4 5; do setfacl -m u:1234:r f; %s; setfacl -m u:1234:- f; if %s; then exit 1; fi; done"
             .formatted(reads, reads));
 
-    assertThat(Shell.run(in.get(2), "getfacl -n f")).contains("user:1234:---");
+    assertThat(ShellRunner.run(in.get(2), "getfacl -n f")).contains("user:1234:---");
   }
 
   @Test
-  void mountsThatReplaceTheSameNameAtOnceAllGetOn() throws IOException {
+  void concurrentRenamesToOneNameAllSucceed() throws IOException {
     List<Path> in = directory("same");
 
-    atOnce(
+    runConcurrently(
         in,
         i ->
             "for n in $(seq 40); do echo %d $n >t%d; mv t%d name; test -s name; done"
                 .formatted(i, i, i));
 
-    assertThat(in.stream().map(d -> Shell.run(d, "ls; cat name")).distinct())
+    assertThat(in.stream().map(d -> ShellRunner.run(d, "ls; cat name")).distinct())
         .singleElement()
         .asString()
         .matches("name\n[0-3] 40\n");
@@ -131,22 +134,22 @@ final class CoherentMountsTest {
 
   @Test
   @Requires(Prerequisite.SQLITE)
-  void sqliteCountsOverFourMounts() throws IOException {
+  void sqliteWorksAcrossFourMounts() throws IOException {
     List<Path> in = directory("sqlite");
-    Shell.run(in.getFirst(), "sqlite3 db 'create table t(n integer primary key, x)'");
+    ShellRunner.run(in.getFirst(), "sqlite3 db 'create table t(n integer primary key, x)'");
     String insert =
         "begin immediate; insert into t select coalesce(max(n), 0) + 1, randomblob(3000) from t; commit;";
 
-    int each = TestLength.of(6, 25);
+    int each = SuiteLength.of(6, 25);
 
-    atOnce(
+    runConcurrently(
         in,
         i ->
             "yes '%s' | head -%d | sqlite3 -bail -cmd '.timeout 100000' db"
                 .formatted(insert, each));
 
     assertThat(
-            Shell.run(
+            ShellRunner.run(
                 in.getLast(),
                 "sqlite3 db 'pragma integrity_check; select count(*), max(n) from t'"))
         .isEqualTo("ok\n%1$d|%1$d\n".formatted(in.size() * each));
@@ -154,18 +157,19 @@ final class CoherentMountsTest {
 
   @Test
   @Requires(Prerequisite.SQLITE)
-  void sqliteWithItsLogCountsInOneMount() throws IOException {
+  void sqliteWalModeWorksWithinOneMount() throws IOException {
     List<Path> in = directory("wal");
     Path one = in.get(1);
-    Shell.run(one, "sqlite3 db 'pragma journal_mode=wal; create table t(x)'");
+    ShellRunner.run(one, "sqlite3 db 'pragma journal_mode=wal; create table t(x)'");
 
-    atOnce(
+    runConcurrently(
         List.of(one, one),
         i ->
             "yes 'insert into t values (randomblob(3000));' | head -50 | sqlite3 -bail -cmd '.timeout 100000' db");
 
     assertThat(
-            Shell.run(in.getLast(), "sqlite3 db 'pragma integrity_check; select count(*) from t'"))
+            ShellRunner.run(
+                in.getLast(), "sqlite3 db 'pragma integrity_check; select count(*) from t'"))
         .isEqualTo("ok\n100\n");
   }
 
@@ -174,10 +178,10 @@ final class CoherentMountsTest {
   void gitIsReadInOneMountWhileAnotherCommits() throws IOException {
     List<Path> in = directory("git");
     String commit = "git add . && git -c user.name=t -c user.email=t@example.org commit -qm n";
-    int commits = TestLength.of(4, 12);
-    Shell.run(in.getFirst(), "git init -q . && echo 0 >n && " + commit);
+    int commits = SuiteLength.of(4, 12);
+    ShellRunner.run(in.getFirst(), "git init -q . && echo 0 >n && " + commit);
 
-    atOnce(
+    runConcurrently(
         in.subList(1, 3),
         i ->
             i == 0
@@ -185,22 +189,22 @@ final class CoherentMountsTest {
                     .formatted(commits, commit, in.get(3))
                 : "for n in $(seq 20); do git log -p >/dev/null; done");
 
-    assertThat(Shell.run(in.getLast(), "git fsck && git rev-list --count HEAD"))
+    assertThat(ShellRunner.run(in.getLast(), "git fsck && git rev-list --count HEAD"))
         .isEqualTo((commits + 1) + "\n");
   }
 
   @Test
-  void aMountThatStandsStillIsNotWaitedForAndShowsNoPastWhenItGoesOn() throws IOException {
+  void frozenMountNeitherBlocksWritersNorReadsStaleData() throws IOException {
     List<Path> in = directory("frozen");
     Files.writeString(in.get(2).resolve("f"), "before");
     assertThat(in.get(3).resolve("f")).hasContent("before");
     TroupeProcess frozen = volume.orElseThrow().process(mounts.get(3));
 
-    frozen.stop();
+    frozen.freeze();
     try {
       Files.writeString(in.get(1).resolve("f"), "later on");
     } finally {
-      frozen.goOn();
+      frozen.resume();
     }
 
     assertThat(in.get(3).resolve("f")).hasContent("later on");

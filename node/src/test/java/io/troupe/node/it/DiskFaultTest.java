@@ -46,7 +46,7 @@ final class DiskFaultTest {
   @Test
   void aFlippedByteIsEioAndALogLine() throws IOException {
     try (TroupeProcess p = up()) {
-      Shell.run(mount, "head -c 300000 /dev/urandom > f && sync f");
+      ShellRunner.run(mount, "head -c 300000 /dev/urandom > f && sync f");
       p.kill();
     }
     Path segment;
@@ -58,7 +58,7 @@ final class DiskFaultTest {
     Files.write(segment, bytes);
 
     try (TroupeProcess p = up()) {
-      Shell.Outcome read = Shell.attempt(mount, "cat f > /dev/null");
+      ShellRunner.Outcome read = ShellRunner.attempt(mount, "cat f > /dev/null");
 
       assertThat(read.status()).isNotZero();
       assertThat(read.output()).contains("Input/output error");
@@ -74,33 +74,34 @@ final class DiskFaultTest {
               "path       " + mount.resolve("f"),
               List.of("info", "--inode", file.group(1), mount.toString()))
           .close();
-      Shell.run(mount, "echo fine > g && [ $(cat g) = fine ]");
+      ShellRunner.run(mount, "echo fine > g && [ $(cat g) = fine ]");
       p.terminate();
     }
   }
 
   @Test
   void aFullDiskIsEnospcAndRecovers() throws IOException {
-    Shell.run(dir, "mount -t tmpfs -o size=200m none data");
+    ShellRunner.run(dir, "mount -t tmpfs -o size=200m none data");
     try (TroupeProcess p = up()) {
-      Shell.run(mount, "head -c 1000000 /dev/urandom > kept && sync kept && md5sum kept > sums");
+      ShellRunner.run(
+          mount, "head -c 1000000 /dev/urandom > kept && sync kept && md5sum kept > sums");
 
-      Shell.Outcome fill =
-          Shell.attempt(mount, "dd if=/dev/zero of=big bs=1M count=400 conv=fsync");
+      ShellRunner.Outcome fill =
+          ShellRunner.attempt(mount, "dd if=/dev/zero of=big bs=1M count=400 conv=fsync");
 
       assertThat(fill.status()).isNotZero();
       assertThat(fill.output()).contains("No space left on device");
-      Shell.run(mount, "md5sum -c sums && rm big");
+      ShellRunner.run(mount, "md5sum -c sums && rm big");
       // Space is freed when the objects are deleted, shortly after the unlink.
-      Shell.run(
+      ShellRunner.run(
           mount,
           "for i in $(seq 100); do dd if=/dev/zero of=again bs=1M count=20 conv=fsync 2>/dev/null"
               + " && exit 0; sleep 0.1; done; exit 1");
-      Shell.run(mount, "md5sum -c sums");
+      ShellRunner.run(mount, "md5sum -c sums");
       p.terminate();
     }
     try (TroupeProcess p = up()) {
-      Shell.run(mount, "md5sum -c sums && [ $(stat -c %s again) = 20971520 ]");
+      ShellRunner.run(mount, "md5sum -c sums && [ $(stat -c %s again) = 20971520 ]");
       p.terminate();
     }
   }

@@ -30,14 +30,14 @@ final class ExpiredNodeKeysTest {
     ReleasedDataTest.unpack("5c46062e/three", dir);
     String expired = Files.readString(dir.resolve("n2/key.pem"));
     Path mount = Files.createDirectory(dir.resolve("mount"));
-    int first = FreePort.find();
+    int first = FreePortFinder.find();
     String seed = "--seed=127.0.0.1:" + first;
     List<TroupeProcess> nodes = new CopyOnWriteArrayList<>();
     List<Callable<Boolean>> starts =
         List.of(
             () -> nodes.add(start("n1", first, "--mount=home=" + mount)),
-            () -> nodes.add(start("n2", FreePort.find(), seed)),
-            () -> nodes.add(start("n3", FreePort.find(), seed)));
+            () -> nodes.add(start("n2", FreePortFinder.find(), seed)),
+            () -> nodes.add(start("n3", FreePortFinder.find(), seed)));
 
     try (ExecutorService starting = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<Boolean> started : starting.invokeAll(starts)) {
@@ -45,12 +45,12 @@ final class ExpiredNodeKeysTest {
       }
 
       Path list = Path.of("src/test/resources/released/list.py").toAbsolutePath();
-      assertThat(Shell.run(dir, "python3 '" + list + "' mount").lines())
-          .containsExactlyElementsOf(ReleasedDataTest.promised("1ef71b5/tree.txt"));
+      assertThat(ShellRunner.run(dir, "python3 '" + list + "' mount").lines())
+          .containsExactlyElementsOf(ReleasedDataTest.expectedListing("1ef71b5/tree.txt"));
       assertThat(dir.resolve("n2/key.pem")).content().isNotEqualTo(expired);
     } finally {
       nodes.forEach(TroupeProcess::close);
-      var unused = Shell.attempt(dir, "while umount -l mount; do :; done");
+      var unused = ShellRunner.attempt(dir, "while umount -l mount; do :; done");
     }
   }
 

@@ -123,13 +123,13 @@ final class FirewalledMountTest {
     assumeTrue(!TroupeProcess.JAR.isEmpty(), "needs the packaged jar");
     install();
     assumeTrue(
-        Shell.attempt(dir, "PATH=$PATH:/usr/sbin:/sbin " + UNSHARE + " nft -f firewall.nft")
+        ShellRunner.attempt(dir, "PATH=$PATH:/usr/sbin:/sbin " + UNSHARE + " nft -f firewall.nft")
                 .status()
             == 0,
         "needs namespaces and a kernel with NAT");
 
     String output =
-        Shell.run(
+        ShellRunner.run(
             dir,
             "exec env TROUPE_JAVA_HOME='%s' %s sh root.sh %s"
                 .formatted(System.getProperty("java.home"), UNSHARE, keyOptions),
@@ -143,7 +143,7 @@ final class FirewalledMountTest {
     Files.writeString(dir.resolve("firewall.nft"), FIREWALL);
     Files.writeString(dir.resolve("root.sh"), AS_ROOT);
     Files.writeString(dir.resolve("user.sh"), AS_USER);
-    Shell.run(
+    ShellRunner.run(
         dir,
         "mkdir bin lib dev home && cp '%s' bin && cp '%s' lib && chmod -R a+rX ."
             .formatted(Path.of("../bin/troupe").toAbsolutePath(), TroupeProcess.JAR));

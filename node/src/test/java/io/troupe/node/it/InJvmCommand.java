@@ -3,7 +3,7 @@ package io.troupe.node.it;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.node.cli.TroupeCommand;
-import io.troupe.testkit.TestLength;
+import io.troupe.testkit.SuiteLength;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -48,15 +48,15 @@ final class InJvmCommand extends Process {
       new InheritableThreadLocal<>();
 
   static {
-    System.setOut(new PrintStream(new Router(System.out), true, UTF_8));
-    System.setErr(new PrintStream(new Router(System.err), true, UTF_8));
+    System.setOut(new PrintStream(new OutputRouter(System.out), true, UTF_8));
+    System.setErr(new PrintStream(new OutputRouter(System.err), true, UTF_8));
   }
 
   /** Sends what a command's threads print to that command's output. */
-  private static final class Router extends OutputStream {
+  private static final class OutputRouter extends OutputStream {
     private final PrintStream original;
 
-    Router(PrintStream original) {
+    OutputRouter(PrintStream original) {
       this.original = original;
     }
 
@@ -75,14 +75,14 @@ final class InJvmCommand extends Process {
   }
 
   /** The group that the command's threads inherit. */
-  private final class Threads extends ThreadGroup {
-    Threads() {
+  private final class CommandThreadGroup extends ThreadGroup {
+    CommandThreadGroup() {
       super("in-jvm-command");
     }
 
     @Override
     public void uncaughtException(Thread dead, Throwable why) {
-      died(dead, why);
+      onUncaughtException(dead, why);
     }
   }
 
@@ -97,14 +97,14 @@ final class InJvmCommand extends Process {
     isNode = args.getFirst().equals("node");
     thread =
         Thread.ofPlatform()
-            .group(new Threads())
+            .group(new CommandThreadGroup())
             .daemon()
             .name(args.getFirst())
             .unstarted(() -> run(args));
   }
 
   static boolean canRun(List<String> args) {
-    return !TestLength.isFull() && SUBCOMMANDS.contains(args.getFirst());
+    return !SuiteLength.isFull() && SUBCOMMANDS.contains(args.getFirst());
   }
 
   static Process start(List<String> args) {
@@ -118,7 +118,7 @@ final class InJvmCommand extends Process {
     try {
       status = isNode ? runNode(args) : TroupeCommand.run(args.toArray(String[]::new));
     } catch (IOException | RuntimeException | Error e) {
-      died(thread, e);
+      onUncaughtException(thread, e);
     } finally {
       output.end();
     }
@@ -133,12 +133,12 @@ final class InJvmCommand extends Process {
               .toArray(String[]::new);
       return TroupeCommand.run(all);
     } finally {
-      Shell.run(streams.getRoot(), "rm -rf '" + streams + "'");
+      ShellRunner.run(streams.getRoot(), "rm -rf '" + streams + "'");
     }
   }
 
   /** As in a process, a thread's death is logged, and an Error ends the command with status 1. */
-  private void died(Thread dead, Throwable why) {
+  private void onUncaughtException(Thread dead, Throwable why) {
     LoggerFactory.getLogger(InJvmCommand.class).error("thread={} event=ended", dead.getName(), why);
     if (why instanceof Error) {
       hadFatalError = true;

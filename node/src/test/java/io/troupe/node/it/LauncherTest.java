@@ -20,7 +20,7 @@ final class LauncherTest {
     Path launcher = Path.of("..", "bin", "troupe").toAbsolutePath();
     Files.createDirectory(dir.resolve("bin"));
     Files.copy(launcher, dir.resolve("bin/troupe"));
-    Shell.run(
+    ShellRunner.run(
         dir,
         """
         mkdir -p jdk/bin lib tools
@@ -34,7 +34,7 @@ final class LauncherTest {
   }
 
   private String start(String environment) {
-    return Shell.run(
+    return ShellRunner.run(
         dir,
         "PATH=\"$PWD/tools:$PATH\" TROUPE_JAVA_HOME=\"$PWD/jdk\" "
             + environment
@@ -43,7 +43,7 @@ final class LauncherTest {
 
   /** A trainer that reports its priority, and then waits until the test writes to a FIFO. */
   private void installTrainer() {
-    Shell.run(
+    ShellRunner.run(
         dir,
         """
         rm lib/*.jar
@@ -55,7 +55,7 @@ final class LauncherTest {
 
   @Test
   void startsWithTheCacheOfThisBuild() {
-    Shell.run(dir, "touch -d '2026-01-03' " + CACHE);
+    ShellRunner.run(dir, "touch -d '2026-01-03' " + CACHE);
 
     assertThat(start("")).contains("-XX:AOTCache=", CACHE, "\nstatus\n");
     assertThat(start("TROUPE_CACHE=no")).doesNotContain("AOTCache").contains("\nstatus\n");
@@ -64,7 +64,7 @@ final class LauncherTest {
   @Test
   void prefersTheCacheOfTheSubcommand() {
     String ofCommands = CACHE.replace(".aot", "-command.aot");
-    Shell.run(dir, "touch -d '2026-01-03' " + CACHE + " " + ofCommands);
+    ShellRunner.run(dir, "touch -d '2026-01-03' " + CACHE + " " + ofCommands);
 
     assertThat(start("")).contains(ofCommands).doesNotContain(CACHE);
   }
@@ -76,14 +76,14 @@ final class LauncherTest {
 
   @Test
   void leavesTheCacheOfAnotherBuildAlone() {
-    Shell.run(dir, "touch -d '2026-01-01' " + CACHE);
+    ShellRunner.run(dir, "touch -d '2026-01-01' " + CACHE);
 
     assertThat(start("")).doesNotContain("AOTCache").contains("\nstatus\n");
   }
 
   @Test
   void leavesTheCacheOfAnotherJdkAlone() {
-    Shell.run(dir, "touch -d '2026-01-03' " + CACHE.replace("25.0.9", "25.0.8"));
+    ShellRunner.run(dir, "touch -d '2026-01-03' " + CACHE.replace("25.0.9", "25.0.8"));
 
     assertThat(start("")).doesNotContain("AOTCache").contains("\nstatus\n");
   }
@@ -92,12 +92,15 @@ final class LauncherTest {
   @Test
   void benchmarksComeFromTheirOwnJar() throws IOException {
     Files.copy(Path.of("..", "bin", "bench").toAbsolutePath(), dir.resolve("bin/bench"));
-    Shell.run(
+    ShellRunner.run(
         dir,
         "mkdir -p bench/target; for k in -sources -tests ''; do"
             + " touch bench/target/troupe-bench-1$k.jar; done");
 
-    assertThat(Shell.run(dir, "TROUPE_JAVA_HOME=\"$PWD/jdk\" sh bin/bench faults").lines().toList())
+    assertThat(
+            ShellRunner.run(dir, "TROUPE_JAVA_HOME=\"$PWD/jdk\" sh bin/bench faults")
+                .lines()
+                .toList())
         .contains("io.troupe.bench.Main", "faults")
         .anyMatch(line -> line.contains("bench/target/troupe-bench-1.jar:"));
   }
@@ -109,12 +112,12 @@ final class LauncherTest {
     assertThat(start("")).contains("training the JVM", "\nstatus\n");
     assertThat(start("")).doesNotContain("training the JVM").contains("\nstatus\n");
 
-    Shell.run(dir, "echo >release");
+    ShellRunner.run(dir, "echo >release");
     assertThat(dir.resolve("trainings")).hasContent("19");
   }
 
   @Test
-  void doesNotTrainWhereThatIsNotWanted() {
+  void doesNotTrainIfTheCacheIsDisabled() {
     installTrainer();
 
     assertThat(start("TROUPE_CACHE=no")).doesNotContain("training the JVM").contains("\nstatus\n");
@@ -122,9 +125,9 @@ final class LauncherTest {
 
   @Test
   void commandsThatStartTogetherShareOneBuild() {
-    Shell.run(dir, "rm lib/*.jar; echo 'echo \"$*\" >>builds' >>tools/mvn");
+    ShellRunner.run(dir, "rm lib/*.jar; echo 'echo \"$*\" >>builds' >>tools/mvn");
 
-    Shell.run(
+    ShellRunner.run(
         dir,
         """
         export PATH="$PWD/tools:$PATH" TROUPE_JAVA_HOME="$PWD/jdk" TROUPE_CACHE=no
@@ -136,10 +139,10 @@ final class LauncherTest {
 
   @Test
   void reportsAFailedBuild() {
-    Shell.run(dir, "rm lib/*.jar; printf '#!/bin/sh\\necho no compiler; exit 1' >tools/mvn");
+    ShellRunner.run(dir, "rm lib/*.jar; printf '#!/bin/sh\\necho no compiler; exit 1' >tools/mvn");
 
-    Shell.Outcome outcome =
-        Shell.attempt(
+    ShellRunner.Outcome outcome =
+        ShellRunner.attempt(
             dir, "PATH=\"$PWD/tools:$PATH\" TROUPE_JAVA_HOME=\"$PWD/jdk\" bin/troupe status");
 
     assertThat(outcome.status()).isOne();
@@ -148,7 +151,7 @@ final class LauncherTest {
 
   @Test
   void givesTheJvmAUtf8LocaleIfTheCallerHasNone() {
-    Shell.run(dir, "echo 'locale charmap' >>jdk/bin/java");
+    ShellRunner.run(dir, "echo 'locale charmap' >>jdk/bin/java");
 
     assertThat(start("LC_ALL= LC_CTYPE= LANG=")).endsWith("\nUTF-8\n");
     assertThat(start("LC_ALL=C")).endsWith("\nUTF-8\n");

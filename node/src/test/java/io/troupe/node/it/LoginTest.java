@@ -1,6 +1,6 @@
 package io.troupe.node.it;
 
-import static io.troupe.node.it.NodeHost.TEST_JVM;
+import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,7 +8,7 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.node.login.TestProvider;
+import io.troupe.node.login.FakeOpenIdProvider;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
@@ -53,16 +53,16 @@ final class LoginTest {
   }
 
   /** Logs in and returns the path of the key. */
-  private static Path logIn(ClosedCluster cluster, String words) throws IOException {
-    try (TroupeProcess login = cluster.stranger("Logged in as user." + USER, words)) {
+  private static Path logIn(SecuredClusterFixture cluster, String words) throws IOException {
+    try (TroupeProcess login = cluster.startAsOtherUser("Logged in as user." + USER, words)) {
       return Path.of(login.readyLine().replaceFirst(".* is in (\\S+): .*", "$1"));
     }
   }
 
   @Test
-  void whoLogsInWorksAsTheirUserUntilTheKeyExpiresOrIsWithdrawn() throws Exception {
-    try (TestProvider provider = new TestProvider();
-        ClosedCluster cluster = new ClosedCluster(dir)) {
+  void loginKeyActsAsItsUserUntilExpiredOrRevoked() throws Exception {
+    try (FakeOpenIdProvider provider = new FakeOpenIdProvider();
+        SecuredClusterFixture cluster = new SecuredClusterFixture(dir)) {
       Path settings =
           Files.writeString(
               dir.resolve("login.conf"),
@@ -71,12 +71,12 @@ final class LoginTest {
       TroupeProcess head =
           cluster.startHead(TEST_JVM, "is running", "-Dtroupe.security=tls --config " + settings);
       cluster.node("osd", "--port 0 --join " + cluster.invite("osd"));
-      cluster.verb("volume home", "mkvol home --mode 1777");
+      cluster.runCommand("volume home", "mkvol home --mode 1777");
       String token = provider.token(USER);
       String login =
           "login %s --token %s"
               .formatted(
-                  cluster.verb("troupe-login1.", "invite --users"),
+                  cluster.runCommand("troupe-login1.", "invite --users"),
                   Files.writeString(dir.resolve("token"), token));
 
       try (TroupeClient operator = cluster.connect(cluster.createClient("operator"));
@@ -84,8 +84,8 @@ final class LoginTest {
         TroupeVolume home = get(person.openVolume("home"));
         writesAndReads(home, "/first");
         assertThat(get(get(operator.openVolume("home")).stat("/first")).uid())
-            .hasToString(Shell.run(dir, "id -u " + USER).strip());
-        cluster.stranger("home", "lsvol --node " + cluster.head()).close();
+            .hasToString(ShellRunner.run(dir, "id -u " + USER).strip());
+        cluster.startAsOtherUser("home", "lsvol --node " + cluster.head()).close();
 
         Eventually.holds(
             "its connection ends",
@@ -96,7 +96,7 @@ final class LoginTest {
         Eventually.holds(
             "it goes on with the next key", LIMIT, () -> writesAndReads(home, "/second"));
 
-        cluster.verb("is revoked", "key revoke user." + USER);
+        cluster.runCommand("is revoked", "key revoke user." + USER);
         Eventually.holds(
             "it is put out",
             LIMIT,

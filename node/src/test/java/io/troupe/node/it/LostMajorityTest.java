@@ -1,7 +1,7 @@
 package io.troupe.node.it;
 
-import static io.troupe.node.it.NodeHost.OWN_PROCESS;
-import static io.troupe.node.it.NodeHost.TEST_JVM;
+import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
+import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -9,7 +9,7 @@ import io.troupe.actors.directory.DirectoryView;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
@@ -50,7 +50,7 @@ final class LostMajorityTest {
   @Test
   void theLastReplicaContinuesAndTheLostNodesStayOut() throws Exception {
     while (ports.size() < 3) {
-      ports.add(FreePort.find());
+      ports.add(FreePortFinder.find());
     }
     List<CompletableFuture<TroupeProcess>> founders =
         List.of(node(OWN_PROCESS, 0), node(OWN_PROCESS, 1, 0), node(OWN_PROCESS, 2, 0));
@@ -60,7 +60,7 @@ final class LostMajorityTest {
       write(troupe, 0);
       founders.get(0).join().kill();
       write(troupe, FILES); // these need the survivor
-      awaitWhole(troupe, 2);
+      awaitCompleteReplicas(troupe, 2);
     }
     run("in use", "recover", "--data", data(2), address(0), address(1));
     founders.get(2).join().kill();
@@ -131,7 +131,7 @@ final class LostMajorityTest {
             "--node",
             address(2));
       }
-      awaitWhole(troupe, 3);
+      awaitCompleteReplicas(troupe, 3);
       assertThat(get(troupe.keepers()).keepers().members()).hasSize(3);
     }
     survivor.kill();
@@ -140,7 +140,7 @@ final class LostMajorityTest {
     }
   }
 
-  private static void awaitWhole(TroupeClient troupe, int replicas) {
+  private static void awaitCompleteReplicas(TroupeClient troupe, int replicas) {
     Eventually.holds(
         replicas + " complete replicas of each group",
         LIMIT,
@@ -178,12 +178,12 @@ final class LostMajorityTest {
     return args;
   }
 
-  private CompletableFuture<TroupeProcess> node(NodeHost host, int node, int... seeds) {
+  private CompletableFuture<TroupeProcess> node(NodeLaunchMode host, int node, int... seeds) {
     return CompletableFuture.supplyAsync(
         () -> start(host, "is running", nodeArgs(node, seeds)), Thread::startVirtualThread);
   }
 
-  private TroupeProcess start(NodeHost host, String mark, List<String> args) {
+  private TroupeProcess start(NodeLaunchMode host, String mark, List<String> args) {
     try {
       TroupeProcess process = host.start(mark, args);
       running.add(process);
@@ -201,7 +201,7 @@ final class LostMajorityTest {
 
   private TroupeClient connect(int node) {
     return TroupeClient.connect(
-        address(node), Configuration.load(Optional.empty(), Map.of(), ConfigFactory.empty()));
+        address(node), ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty()));
   }
 
   private static byte[] content(int file) {

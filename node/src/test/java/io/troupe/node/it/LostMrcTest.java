@@ -1,7 +1,7 @@
 package io.troupe.node.it;
 
-import static io.troupe.node.it.NodeHost.OWN_PROCESS;
-import static io.troupe.node.it.NodeHost.TEST_JVM;
+import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
+import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -16,7 +16,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,8 +49,8 @@ final class LostMrcTest {
     TroupeProcess.closeAll(running);
   }
 
-  private TroupeProcess node(NodeHost host, String name, String roles, int port, String... more)
-      throws IOException {
+  private TroupeProcess node(
+      NodeLaunchMode host, String name, String roles, int port, String... more) throws IOException {
     List<String> args =
         new ArrayList<>(List.of("node", "--roles", roles, "--data", dir.resolve(name).toString()));
     args.addAll(List.of("--port", Integer.toString(port)));
@@ -70,7 +70,7 @@ final class LostMrcTest {
 
   /** On a busy machine the first connection may take longer than a client waits. */
   private static TroupeClient connected(String address) {
-    Config config = Configuration.load(Optional.empty(), Map.of(), ConfigFactory.empty());
+    Config config = ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty());
     long end = System.nanoTime() + LIMIT.toNanos();
     while (true) {
       try {
@@ -92,12 +92,12 @@ final class LostMrcTest {
   private void change(TroupeClient troupe, String volume, PartitionChange change, NodeId... members)
       throws Exception {
     long end = System.nanoTime() + LIMIT.toNanos();
-    boolean noted = false;
-    while (!noted || !isKeptBy(troupe, volume, Set.of(members))) {
+    boolean accepted = false;
+    while (!accepted || !hasMembers(troupe, volume, Set.of(members))) {
       assertThat(System.nanoTime()).as(change + "\n" + outputs()).isLessThan(end);
       try {
         await(troupe.changePartition(volume, 0, change));
-        noted = true;
+        accepted = true;
       } catch (ExecutionException e) {
         assertThat(e.getCause())
             .isInstanceOfSatisfying(
@@ -107,7 +107,7 @@ final class LostMrcTest {
     }
   }
 
-  private static boolean isKeptBy(TroupeClient troupe, String volume, Set<NodeId> members)
+  private static boolean hasMembers(TroupeClient troupe, String volume, Set<NodeId> members)
       throws Exception {
     PartitionRecord partition =
         await(troupe.status()).volume(volume).orElseThrow().partitions().getFirst();
@@ -115,8 +115,8 @@ final class LostMrcTest {
   }
 
   @Test
-  void allIsThereWhenTheFirstMrcIsGoneForGood() throws Exception {
-    int port = FreePort.find();
+  void metadataSurvivesPermanentLossOfTheFirstMrc() throws Exception {
+    int port = FreePortFinder.find();
     String seed = "127.0.0.1:" + port;
     NodeId head = idOf(node(TEST_JVM, "head", "dir,osd,mrc", port));
     TroupeProcess first = node(OWN_PROCESS, "a", "mrc", 0, "--seed", seed);

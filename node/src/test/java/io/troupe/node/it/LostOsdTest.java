@@ -1,7 +1,7 @@
 package io.troupe.node.it;
 
-import static io.troupe.node.it.NodeHost.OWN_PROCESS;
-import static io.troupe.node.it.NodeHost.TEST_JVM;
+import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
+import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.client.TroupeClient;
@@ -27,15 +27,15 @@ final class LostOsdTest {
   @TempDir Path dir;
 
   @Test
-  void whatWasSyncedIsThereAndNobodyHasToMendAnything() throws Exception {
-    try (ContentCluster cluster = new ContentCluster(dir, "-Dtroupe.osd.replace-after=4s")) {
+  void syncedDataSurvivesWithoutManualRepair() throws Exception {
+    try (OsdClusterFixture cluster = new OsdClusterFixture(dir, "-Dtroupe.osd.replace-after=4s")) {
       List<TroupeProcess> osds = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
         osds.add(cluster.osd(OWN_PROCESS, i));
       }
       cluster.makeVolume();
       try (TroupeClient troupe = cluster.connect()) {
-        SyncedWrites application = new SyncedWrites(get(troupe.openVolume("safe")));
+        SyncedWriteWorkload application = new SyncedWriteWorkload(get(troupe.openVolume("safe")));
         application.await(60);
 
         osds.get(0).kill();
@@ -49,20 +49,20 @@ final class LostOsdTest {
             "another OSD in its place",
             LIMIT,
             () ->
-                takesPart(ContentCluster.uuid(other), osds.get(0), osds.get(2))
+                isMemberOfAllSets(OsdClusterFixture.uuid(other), osds.get(0), osds.get(2))
                     && !application.hasEnded());
         application.await(20);
         osds.get(2).kill();
         application.await(20);
 
-        application.check();
+        application.stopAndVerify();
         assertThat(application.failures()).as("told on the way").isEmpty();
       }
     }
   }
 
   /** Whether the masters' logs show the node as a member of all three sets. */
-  private static boolean takesPart(String node, TroupeProcess... others) {
+  private static boolean isMemberOfAllSets(String node, TroupeProcess... others) {
     return Arrays.stream(others)
             .flatMap(p -> p.output().lines())
             .filter(l -> l.contains("event=members") && l.contains("view=3") && l.contains(node))

@@ -25,7 +25,7 @@ final class MountHelperTest {
     Files.createDirectory(dir.resolve("bin"));
     Files.copy(
         Path.of("..", "bin", "mount.troupe").toAbsolutePath(), dir.resolve("bin/mount.troupe"));
-    Shell.run(dir, "chmod +x bin/mount.troupe && : >conf");
+    ShellRunner.run(dir, "chmod +x bin/mount.troupe && : >conf");
   }
 
   private void launcher(String prints) throws IOException {
@@ -37,11 +37,11 @@ final class MountHelperTest {
         PRINTS
         """
             .replace("PRINTS", prints));
-    Shell.run(dir, "chmod +x bin/troupe");
+    ShellRunner.run(dir, "chmod +x bin/troupe");
   }
 
-  private Shell.Outcome mount(String options) {
-    return Shell.attempt(
+  private ShellRunner.Outcome mount(String options) {
+    return ShellRunner.attempt(
         dir, "bin/mount.troupe " + SOURCE + " '/mnt/a b' -o config=$PWD/conf," + options);
   }
 
@@ -53,7 +53,7 @@ final class MountHelperTest {
   void startsABackgroundMountAndPrintsNothing() throws IOException {
     launcher("echo 'troupe: /mnt/a b is not empty' >&2; echo 'Volume home is mounted'");
 
-    assertThat(mount("rw")).isEqualTo(new Shell.Outcome(0, ""));
+    assertThat(mount("rw")).isEqualTo(new ShellRunner.Outcome(0, ""));
     assertThat(arguments())
         .startsWith("mount\nhome\n/mnt/a b\n--node\n10.0.0.1:2551\n")
         .endsWith("--background\n");
@@ -66,11 +66,12 @@ final class MountHelperTest {
 
     mount("rw");
 
-    assertThat(Files.readString(dir.resolve("group"))).isEqualTo(Shell.run(dir, processGroup));
+    assertThat(Files.readString(dir.resolve("group")))
+        .isEqualTo(ShellRunner.run(dir, processGroup));
   }
 
   @Test
-  void tellsInOneLineWhyItIsNotMounted() throws IOException {
+  void reportsFailureInOneLine() throws IOException {
     launcher(
         """
         echo '2026-12-20T00:00:00 WARN something'
@@ -79,11 +80,11 @@ final class MountHelperTest {
         """);
 
     assertThat(mount("rw"))
-        .isEqualTo(new Shell.Outcome(32, "mount.troupe: no node answers at 10.0.0.1:2551\n"));
+        .isEqualTo(new ShellRunner.Outcome(32, "mount.troupe: no node answers at 10.0.0.1:2551\n"));
   }
 
   @Test
-  void takesWhatTheKernelKnows() throws IOException {
+  void translatesKernelMountOptions() throws IOException {
     launcher("exit 1");
 
     mount("rw,noexec,nosuid,nodev,ro,noatime,exec");
@@ -97,7 +98,7 @@ final class MountHelperTest {
   }
 
   @Test
-  void takesWhatIsOurs() throws IOException {
+  void translatesTroupeOptions() throws IOException {
     launcher("exit 1");
 
     mount("consistency=relaxed,allow_other,troupe.fuse.threads=3");
@@ -108,7 +109,7 @@ final class MountHelperTest {
   }
 
   @Test
-  void leavesAloneWhatOthersReadInTheTable() throws IOException {
+  void ignoresFstabOptionsForOtherTools() throws IOException {
     launcher("exit 1");
     mount("rw");
     String plain = arguments();
@@ -121,9 +122,10 @@ final class MountHelperTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "bind", "retry=3"})
-  void refusesWhatItDoesNotKnow(String option) {
+  void rejectsUnknownOptions(String option) {
     assertThat(mount(option))
-        .isEqualTo(new Shell.Outcome(1, "mount.troupe: does not know the option " + option + "\n"));
+        .isEqualTo(
+            new ShellRunner.Outcome(1, "mount.troupe: does not know the option " + option + "\n"));
   }
 
   @ParameterizedTest
@@ -131,7 +133,7 @@ final class MountHelperTest {
   void acceptsAMissingPortAndTrailingSlashes(String source) throws IOException {
     launcher("exit 0");
 
-    Shell.run(dir, "bin/mount.troupe '" + source + "' /mnt");
+    ShellRunner.run(dir, "bin/mount.troupe '" + source + "' /mnt");
 
     String nodes = source.substring(0, source.indexOf('/'));
     assertThat(arguments())
@@ -142,8 +144,8 @@ final class MountHelperTest {
   @ParameterizedTest
   @ValueSource(strings = {"home", "/home", "10.0.0.1:2551", "10.0.0.1:2551/", "a:1/b/c"})
   void needsANodeAndAVolume(String source) {
-    assertThat(Shell.attempt(dir, "bin/mount.troupe " + source + " /mnt"))
+    assertThat(ShellRunner.attempt(dir, "bin/mount.troupe " + source + " /mnt"))
         .isEqualTo(
-            new Shell.Outcome(1, "mount.troupe: " + source + " is not HOST[:PORT]/VOLUME\n"));
+            new ShellRunner.Outcome(1, "mount.troupe: " + source + " is not HOST[:PORT]/VOLUME\n"));
   }
 }

@@ -35,25 +35,25 @@ final class NewerBuild {
 
   static Path compile(Path dir) throws IOException {
     NewerBuild b = new NewerBuild(Files.createDirectories(dir.resolve("sources")));
-    b.change(ACTORS + "directory/Protocol.java", "int NEWEST = ", "int NEWEST = 1 + ");
+    b.patch(ACTORS + "directory/Protocol.java", "int NEWEST = ", "int NEWEST = 1 + ");
     // Recompile these, because the compiler has inlined the constant.
-    b.take(ACTORS + "directory/Build.java");
-    b.take(SHARDING + "joining/Arrival.java");
-    b.change(
+    b.copySource(ACTORS + "directory/Build.java");
+    b.copySource(SHARDING + "joining/ClusterJoinPolicy.java");
+    b.patch(
         ACTORS + "directory/DirectoryCommand.java",
-        "  /** Asks what has changed since that view. */",
+        "  record GetNews(",
         """
         record Beat(
             ServiceRecord service, ViewVersion known, ActorRef<DirectoryNews> replyTo, String motto)
             implements DirectoryCommand {}
 
-        /** Asks what has changed since that view. */\
+        record GetNews(\
         """);
-    b.change(
+    b.patch(
         ACTORS + "serialization/ActorsRegistrations.java",
         "        Build.class);",
         "        Build.class, DirectoryCommand.Beat.class);");
-    b.change(
+    b.patch(
         ACTORS + "fs/Attributes.java",
         "    @Added List<Long> trees) {",
         """
@@ -67,23 +67,23 @@ final class NewerBuild {
                 btime, trees, "red");
           }
         """);
-    b.change(
-        SHARDING + "Heartbeat.java",
+    b.patch(
+        SHARDING + "DirHeartbeatActor.java",
         "    return new DirectoryCommand.Heartbeat(",
         """
-        if (registry.view().protocol() >= %d) {
+        if (dirViewCache.view().protocol() >= %d) {
           return new DirectoryCommand.Beat(
-              service.get(), registry.view().version(), replyTo, "onward");
+              service.get(), dirViewCache.view().version(), replyTo, "onward");
         }
         return new DirectoryCommand.Heartbeat(\
         """
             .formatted(PROTOCOL));
-    b.change(
-        SHARDING + "directory/DirectoryEntity.java",
+    b.patch(
+        SHARDING + "directory/DirEntity.java",
         "      case DirectoryCommand.GetNews c -> {}",
         "      case DirectoryCommand.GetNews c -> {}\n      case DirectoryCommand.Beat c -> {}");
-    b.change(
-        SHARDING + "directory/Catalog.java",
+    b.patch(
+        SHARDING + "directory/DirCatalogBehavior.java",
         "        .onCommand(DirectoryCommand.Heartbeat.class, this::heartbeat)",
         """
                 .onCommand(DirectoryCommand.Heartbeat.class, this::heartbeat)
@@ -96,23 +96,23 @@ final class NewerBuild {
                           new DirectoryCommand.Heartbeat(c.service(), c.known(), c.replyTo()));
                     })
         """);
-    b.change(
+    b.patch(
         SHARDING + "directory/DirectoryState.java",
         "    @Added List<NodeId> draining)",
         "    @Added List<NodeId> draining,\n    @Added String motto)");
-    b.change(
+    b.patch(
         SHARDING + "directory/DirectoryState.java",
         "  public DirectoryState {",
         """
         public DirectoryState(
             List<ServiceRecord> services,
             List<VolumeRecord> volumes,
-            Optional<PartitionRecord> keepers,
+            Optional<PartitionRecord> dirGroup,
             int protocol,
             List<OsdSet> sets,
             List<NodeId> draining) {
           this(
-              services, volumes, keepers, protocol, sets, draining,
+              services, volumes, dirGroup, protocol, sets, draining,
               protocol >= %d ? "onward" : "");
         }
 
@@ -122,7 +122,7 @@ final class NewerBuild {
     return b.compiled(Files.createDirectories(dir.resolve("classes")));
   }
 
-  private Path take(String file) throws IOException {
+  private Path copySource(String file) throws IOException {
     Path source = sources.resolve(file);
     if (Files.notExists(source)) {
       Files.createDirectories(source.getParent());
@@ -132,8 +132,8 @@ final class NewerBuild {
     return source;
   }
 
-  private void change(String file, String old, String replacement) throws IOException {
-    Path source = take(file);
+  private void patch(String file, String old, String replacement) throws IOException {
+    Path source = copySource(file);
     String text = Files.readString(source);
     assertThat(text).as(file).contains(old);
     Files.writeString(source, text.replace(old, replacement));

@@ -61,10 +61,10 @@ final class OrdinaryUserTest {
   void ownsTheVolumesAndKeepsOtherUsersOutOfTheData() throws IOException {
     assumeTrue(!JAR.isEmpty(), "needs the packaged jar");
     assumeTrue(
-        Shell.attempt(dir, "command -v fusermount3 && unshare -m setpriv true").status() == 0,
+        ShellRunner.attempt(dir, "command -v fusermount3 && unshare -m setpriv true").status() == 0,
         "needs the packages fuse3 and util-linux, and mount namespaces");
     install();
-    int port = FreePort.find();
+    int port = FreePortFinder.find();
 
     try (TroupeProcess user =
         TroupeProcess.start(
@@ -82,7 +82,7 @@ final class OrdinaryUserTest {
   private void install() throws IOException {
     Files.writeString(dir.resolve("root.sh"), AS_ROOT);
     Files.writeString(dir.resolve("user.sh"), AS_USER);
-    Shell.run(
+    ShellRunner.run(
         dir,
         "mkdir bin lib dev home && cp '%s' bin && cp '%s' lib && chmod -R a+rX . && chown %s home"
             .formatted(Path.of("../bin/troupe").toAbsolutePath(), JAR, OWNER));

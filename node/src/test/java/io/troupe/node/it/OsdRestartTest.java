@@ -1,7 +1,7 @@
 package io.troupe.node.it;
 
-import static io.troupe.node.it.NodeHost.OWN_PROCESS;
-import static io.troupe.node.it.NodeHost.TEST_JVM;
+import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
+import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,7 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
@@ -38,15 +38,16 @@ final class OsdRestartTest {
   private static final int BLOCKS = 1_000;
 
   /** On a busy machine, a node's start can exceed the client's default timeout. */
-  private static final Map<String, String> PATIENT = Map.of("troupe.gateway.content-timeout", "2m");
+  private static final Map<String, String> LONG_TIMEOUT =
+      Map.of("troupe.gateway.content-timeout", "2m");
 
   @TempDir Path dir;
 
-  private TroupeProcess node(NodeHost host, int port) throws IOException {
+  private TroupeProcess node(NodeLaunchMode host, int port) throws IOException {
     return node(host, "dir,mrc,osd", "--port", Integer.toString(port));
   }
 
-  private TroupeProcess node(NodeHost host, String roles, String... more) throws IOException {
+  private TroupeProcess node(NodeLaunchMode host, String roles, String... more) throws IOException {
     List<String> args = new ArrayList<>(List.of("node", "--roles", roles));
     args.addAll(List.of("--data", dir.resolve("data-" + roles).toString()));
     args.addAll(List.of(more));
@@ -73,15 +74,16 @@ final class OsdRestartTest {
   }
 
   @Test
-  void whatAKilledOsdHadNotSyncedIsWrittenAgain() throws Exception {
-    int port = FreePort.find();
+  void unsyncedWritesAreReplayedAfterOsdCrash() throws Exception {
+    int port = FreePortFinder.find();
     String address = "127.0.0.1:" + port;
     try (TroupeProcess head = node(TEST_JVM, "dir,mrc", "--port", Integer.toString(port));
         TroupeProcess osd = node(OWN_PROCESS, "osd", "--port", "0", "--seed", address)) {
       TroupeProcess.start("volume home", List.of("mkvol", "home", "--node", address)).close();
       try (TroupeClient troupe =
           TroupeClient.connect(
-              address, Configuration.load(Optional.empty(), PATIENT, ConfigFactory.empty()))) {
+              address,
+              ConfigurationLoader.load(Optional.empty(), LONG_TIMEOUT, ConfigFactory.empty()))) {
         TroupeVolume home = troupe.openVolume("home").toCompletableFuture().join();
         TroupeFile file = home.create("/large").toCompletableFuture().join();
         AtomicInteger written = new AtomicInteger();
@@ -107,14 +109,15 @@ final class OsdRestartTest {
   }
 
   @Test
-  void whatWasWrittenBeforeIsSyncedAfterIt() throws Exception {
-    int port = FreePort.find();
+  void syncAfterRestartCoversEarlierWrites() throws Exception {
+    int port = FreePortFinder.find();
     try (TroupeProcess first = node(OWN_PROCESS, port)) {
       String address = "127.0.0.1:" + port;
       TroupeProcess.start("volume home", List.of("mkvol", "home", "--node", address)).close();
       try (TroupeClient troupe =
           TroupeClient.connect(
-              address, Configuration.load(Optional.empty(), Map.of(), ConfigFactory.empty()))) {
+              address,
+              ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty()))) {
         TroupeVolume home = troupe.openVolume("home").toCompletableFuture().join();
         TroupeFile file = home.create("/log").toCompletableFuture().join();
         write(file, 0, "synced, ");

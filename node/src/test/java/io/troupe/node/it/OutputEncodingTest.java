@@ -18,7 +18,7 @@ final class OutputEncodingTest {
         "env -i '%s/bin/java' -cp '%s' "
             .formatted(System.getProperty("java.home"), System.getProperty("java.class.path"));
 
-    Shell.run(dir, java + "io.troupe.node.Main config --changed --config a.conf >out");
+    ShellRunner.run(dir, java + "io.troupe.node.Main config --changed --config a.conf >out");
 
     assertThat(Files.readString(dir.resolve("out"))).contains("Größe");
   }

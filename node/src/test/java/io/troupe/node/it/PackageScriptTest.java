@@ -10,10 +10,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class PackageScriptTest {
   @Test
   void aFailedTrainingLeavesNoPackage(@TempDir Path dir) {
-    Shell.run(
+    ShellRunner.run(
         dir,
         "mkdir -p node/src && cp -r '%s' node/src".formatted(Path.of("src/dist").toAbsolutePath()));
-    Shell.run(
+    ShellRunner.run(
         dir,
         """
         mkdir bin docs
@@ -25,8 +25,8 @@ final class PackageScriptTest {
         chmod +x bin/*
         """);
 
-    Shell.Outcome outcome =
-        Shell.attempt(
+    ShellRunner.Outcome outcome =
+        ShellRunner.attempt(
             dir,
             "TROUPE_CACHE= TROUPE_RUNTIME=no node/src/dist/package ./troupe-node-1-all.jar out");
 

@@ -2,12 +2,12 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.fuse.estate.Server;
+import io.troupe.fuse.takeover.MountProcessId;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
-import io.troupe.testkit.TestLength;
+import io.troupe.testkit.SuiteLength;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,18 +47,18 @@ final class PackagesTest {
   void makePackages() throws IOException {
     Assumptions.assumeFalse(JAR.isEmpty(), "no -Dtroupe.test.jar");
     mount = Files.createDirectory(dir.resolve("mount"));
-    Shell.run(
+    ShellRunner.run(
         Path.of("."),
         "%s TROUPE_CACHE=no %s src/dist/package '%s' '%s'"
             .formatted(
-                JDK, TestLength.isFull() ? "" : "TROUPE_RUNTIME=no", JAR, dir.resolve("packages")),
+                JDK, SuiteLength.isFull() ? "" : "TROUPE_RUNTIME=no", JAR, dir.resolve("packages")),
         PACKAGING_SECONDS);
   }
 
   /** Returns the command prefix that sets the environment of a package user. */
   private String environment() {
     return "env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin XDG_CONFIG_HOME=%s %s"
-        .formatted(dir.resolve("config"), TestLength.isFull() ? "" : JDK + " ");
+        .formatted(dir.resolve("config"), SuiteLength.isFull() ? "" : JDK + " ");
   }
 
   @AfterEach
@@ -67,9 +67,9 @@ final class PackagesTest {
   }
 
   @Test
-  void installRunMountAndGo() throws Exception {
-    Shell.run(dir, "mkdir opt && tar -C opt -xzf packages/troupe-*-linux-*.tar.gz");
-    assertThat(Shell.run(dir, environment() + "opt/troupe-*/bin/troupe --version"))
+  void installsRunsMountsAndUninstalls() throws Exception {
+    ShellRunner.run(dir, "mkdir opt && tar -C opt -xzf packages/troupe-*-linux-*.tar.gz");
+    assertThat(ShellRunner.run(dir, environment() + "opt/troupe-*/bin/troupe --version"))
         .startsWith("troupe ")
         .doesNotContain("not packaged");
     checkManualAndNotices();
@@ -77,7 +77,7 @@ final class PackagesTest {
     install();
     Path root = dir.resolve("root");
     checkUnits(root);
-    int port = FreePort.find();
+    int port = FreePortFinder.find();
     try (TroupeProcess node =
         TroupeProcess.start(
             "is running",
@@ -89,25 +89,28 @@ final class PackagesTest {
                 + port)) {
       String source = "127.0.0.1:" + port + "/home";
       String at = " --node 127.0.0.1:" + port;
-      Shell.run(root, environment() + "usr/bin/troupe mkvol home" + at);
+      ShellRunner.run(root, environment() + "usr/bin/troupe mkvol home" + at);
 
-      assertThat(Shell.attempt(root, environment() + "sbin/mount.troupe " + source + "s " + mount))
-          .isEqualTo(new Shell.Outcome(32, "mount.troupe: no volume homes\n"));
-      Shell.run(
+      assertThat(
+              ShellRunner.attempt(
+                  root, environment() + "sbin/mount.troupe " + source + "s " + mount))
+          .isEqualTo(new ShellRunner.Outcome(32, "mount.troupe: no volume homes\n"));
+      ShellRunner.run(
           root,
           environment() + "sbin/mount.troupe " + source + " " + mount + " -o rw,noexec,_netdev");
       Files.writeString(mount.resolve("a"), "kept");
-      assertThat(Shell.run(dir, "findmnt -no SOURCE,OPTIONS " + mount))
+      assertThat(ShellRunner.run(dir, "findmnt -no SOURCE,OPTIONS " + mount))
           .startsWith(source + " rw,")
           .contains("noexec");
-      Shell.run(dir, "umount " + mount);
-      endsItsProcess(source);
+      ShellRunner.run(dir, "umount " + mount);
+      awaitMountProcessExit(source);
 
-      Shell.run(root, environment() + "sbin/mount.troupe " + source + " " + mount + " -o ro");
-      assertThat(Shell.run(dir, "cat mount/a")).isEqualTo("kept");
-      assertThat(Shell.attempt(dir, "touch mount/a").output()).contains("Read-only file system");
-      Shell.run(dir, "umount " + mount);
-      endsItsProcess(source);
+      ShellRunner.run(root, environment() + "sbin/mount.troupe " + source + " " + mount + " -o ro");
+      assertThat(ShellRunner.run(dir, "cat mount/a")).isEqualTo("kept");
+      assertThat(ShellRunner.attempt(dir, "touch mount/a").output())
+          .contains("Read-only file system");
+      ShellRunner.run(dir, "umount " + mount);
+      awaitMountProcessExit(source);
 
       mountsInASessionOfItsOwn(root, at);
 
@@ -117,15 +120,15 @@ final class PackagesTest {
   }
 
   private void checkManualAndNotices() throws IOException {
-    assertThat(Shell.run(dir, "ls opt/troupe-*/docs")).contains("keys.md");
-    assertThat(Shell.run(dir, "dpkg-deb --contents packages/troupe_*.deb"))
+    assertThat(ShellRunner.run(dir, "ls opt/troupe-*/docs")).contains("keys.md");
+    assertThat(ShellRunner.run(dir, "dpkg-deb --contents packages/troupe_*.deb"))
         .contains("doc/troupe/docs/keys.md", "man1/troupe.1.gz", "prometheus/alerts.yml");
-    assertThat(Shell.run(dir, "cat opt/troupe-*/THIRD-PARTY-NOTICES"))
+    assertThat(ShellRunner.run(dir, "cat opt/troupe-*/THIRD-PARTY-NOTICES"))
         .contains("Apache Pekko", "Objenesis", "Prometheus", "Bouncy Castle", "QOS.ch");
 
     List<String> listed =
         Pattern.compile("`([a-z0-9.]+)`")
-            .matcher(Shell.run(dir, "cat opt/troupe-*/THIRD-PARTY.md"))
+            .matcher(ShellRunner.run(dir, "cat opt/troupe-*/THIRD-PARTY.md"))
             .results()
             .map(match -> match.group(1).replace('.', '/') + "/")
             .toList();
@@ -143,40 +146,42 @@ final class PackagesTest {
   private void mountsInASessionOfItsOwn(Path root, String at) {
     // The pipe stays open for as long as any process keeps the caller's output.
     String command = "usr/bin/troupe mount --background home " + mount + at + " 2>&1 | cat";
-    String output = Shell.run(root, environment() + command).strip();
+    String output = ShellRunner.run(root, environment() + command).strip();
 
     assertThat(output).contains("Volume home is mounted on ", "Stop with: kill ");
-    assertThat(Shell.run(dir, "cat mount/a")).isEqualTo("kept");
+    assertThat(ShellRunner.run(dir, "cat mount/a")).isEqualTo("kept");
     String pid = output.substring(output.lastIndexOf(' ') + 1);
     ProcessHandle server = ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
     assertThat(session(server)).isEqualTo(pid);
     assertThat(server.children().map(this::session).toList()).containsOnly(pid);
-    assertThat(Shell.run(dir, "cat /proc/" + pid + "/cmdline")).doesNotContain("--background");
+    assertThat(ShellRunner.run(dir, "cat /proc/" + pid + "/cmdline"))
+        .doesNotContain("--background");
 
     ProcessHandle last = remount(root).orElse(server);
     assertThat(session(last)).isEqualTo(pid);
-    assertThat(Shell.run(dir, "cat mount/a")).isEqualTo("kept");
+    assertThat(ShellRunner.run(dir, "cat mount/a")).isEqualTo("kept");
 
-    Shell.run(dir, "umount " + mount);
+    ShellRunner.run(dir, "umount " + mount);
     Eventually.holds(
         "the mount process exits", Duration.ofSeconds(30), () -> last.info().command().isEmpty());
   }
 
   /** Returns the process that has taken over, or nothing before Linux 6.9. */
   private Optional<ProcessHandle> remount(Path root) {
-    if (Shell.attempt(mount, "getfattr -n user." + Server.ATTRIBUTE + " .").status() != 0) {
+    if (ShellRunner.attempt(mount, "getfattr -n user." + MountProcessId.ATTRIBUTE + " .").status()
+        != 0) {
       return Optional.empty();
     }
-    String output = Shell.run(root, environment() + "usr/bin/troupe remount " + mount);
+    String output = ShellRunner.run(root, environment() + "usr/bin/troupe remount " + mount);
     String pid = output.replaceFirst("(?s).*Process (\\d+) serves .*", "$1");
     return ProcessHandle.of(Long.parseLong(pid));
   }
 
   private String session(ProcessHandle process) {
-    return Shell.run(dir, "cut -d' ' -f6 /proc/" + process.pid() + "/stat").strip();
+    return ShellRunner.run(dir, "cut -d' ' -f6 /proc/" + process.pid() + "/stat").strip();
   }
 
-  private static void endsItsProcess(String source) {
+  private static void awaitMountProcessExit(String source) {
     Eventually.holds(
         "the process of the mount ends",
         Duration.ofSeconds(30),
@@ -188,7 +193,7 @@ final class PackagesTest {
 
   /** Installs the package into an empty root, including its maintainer scripts. */
   private void install() {
-    Shell.run(
+    ShellRunner.run(
         dir,
         """
         mkdir -p root/etc root/usr/bin root/usr/sbin root/var/lib/dpkg/info root/var/lib/dpkg/updates
@@ -196,20 +201,20 @@ final class PackagesTest {
         touch root/var/lib/dpkg/status root/var/lib/dpkg/available
         touch root/etc/passwd root/etc/group root/etc/shadow root/etc/gshadow
         """);
-    Shell.run(dir, dpkg("--install packages/troupe_*.deb"));
-    assertThat(Shell.run(dir, "cat root/etc/passwd"))
+    ShellRunner.run(dir, dpkg("--install packages/troupe_*.deb"));
+    assertThat(ShellRunner.run(dir, "cat root/etc/passwd"))
         .contains("troupe:", ":/var/lib/troupe:/usr/sbin/nologin");
 
-    Shell.run(dir, "echo '# ours' >>root/etc/troupe/troupe.conf");
-    assertThat(Shell.run(dir, dpkg("--install packages/troupe_*.deb")))
+    ShellRunner.run(dir, "echo '# ours' >>root/etc/troupe/troupe.conf");
+    assertThat(ShellRunner.run(dir, dpkg("--install packages/troupe_*.deb")))
         .contains("until each is restarted")
         .doesNotContain("already exists");
-    assertThat(Shell.run(dir, "tail -n 1 root/etc/troupe/troupe.conf")).isEqualTo("# ours\n");
+    assertThat(ShellRunner.run(dir, "tail -n 1 root/etc/troupe/troupe.conf")).isEqualTo("# ours\n");
   }
 
   private void remove() throws IOException {
     Path kept = Files.createFile(dir.resolve("root/var/lib/troupe/content"));
-    Shell.run(
+    ShellRunner.run(
         dir,
         """
         wanted=root/etc/systemd/system/multi-user.target.wants
@@ -217,11 +222,11 @@ final class PackagesTest {
         ln -s /lib/systemd/system/troupe@.service $wanted/troupe@a.service
         """);
 
-    assertThat(Shell.run(dir, dpkg("--purge troupe"))).contains("leaves the data");
+    assertThat(ShellRunner.run(dir, dpkg("--purge troupe"))).contains("leaves the data");
 
     assertThat(kept).exists();
     assertThat(kept.resolveSibling(".config")).doesNotExist();
-    assertThat(Shell.run(dir, "find root -path root/var -prune -o -name '*troupe*' -print"))
+    assertThat(ShellRunner.run(dir, "find root -path root/var -prune -o -name '*troupe*' -print"))
         .isEmpty();
   }
 
@@ -231,8 +236,8 @@ final class PackagesTest {
   }
 
   private static void checkUnits(Path root) {
-    if (Shell.attempt(root, "command -v systemd-analyze").status() == 0) {
-      Shell.run(
+    if (ShellRunner.attempt(root, "command -v systemd-analyze").status() == 0) {
+      ShellRunner.run(
           root,
           """
           mkdir ../units

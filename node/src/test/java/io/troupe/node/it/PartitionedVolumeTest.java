@@ -60,7 +60,7 @@ final class PartitionedVolumeTest {
   }
 
   /** Repeatedly moves a file or a non-empty directory to the next directory. */
-  private final class Mover {
+  private final class RenameWorker {
     private final String name;
     private final int step;
     private final CountDownLatch moves;
@@ -70,7 +70,7 @@ final class PartitionedVolumeTest {
 
     private volatile int to;
 
-    Mover(int number, CountDownLatch moves) throws IOException {
+    RenameWorker(int number, CountDownLatch moves) throws IOException {
       this.name = "m" + number;
       this.step = 1 + number;
       this.moves = moves;
@@ -116,8 +116,8 @@ final class PartitionedVolumeTest {
   }
 
   @Test
-  void aKillAmongRenamesLeavesEachThingInOnePlace() throws Exception {
-    List<Mover> movers = new ArrayList<>();
+  void crossPartitionRenamesAreAtomicAcrossACrash() throws Exception {
+    List<RenameWorker> movers = new ArrayList<>();
     List<CompletableFuture<Void>> ends = new ArrayList<>();
     CountDownLatch moves = new CountDownLatch(MOVES);
 
@@ -126,12 +126,12 @@ final class PartitionedVolumeTest {
         Files.createDirectory(mount.resolve("d" + i));
       }
       for (int i = 0; i < MOVERS; i++) {
-        movers.add(new Mover(i, moves));
+        movers.add(new RenameWorker(i, moves));
       }
-      for (Mover mover : movers) {
+      for (RenameWorker renameWorker : movers) {
         ends.add(
             CompletableFuture.runAsync(
-                mover::run, task -> Thread.ofPlatform().daemon().name("mover").start(task)));
+                renameWorker::run, task -> Thread.ofPlatform().daemon().name("mover").start(task)));
       }
       assertThat(moves.await(LIMIT.toSeconds(), TimeUnit.SECONDS)).as(p.output()).isTrue();
       p.kill();
@@ -142,8 +142,8 @@ final class PartitionedVolumeTest {
     }
 
     try (TroupeProcess p = up()) {
-      movers.forEach(Mover::check);
-      Shell.run(
+      movers.forEach(RenameWorker::check);
+      ShellRunner.run(
           mount,
           """
           [ "$(stat -c %h .)" = 10 ] && [ "$(stat -c %i d* | awk '{ print int($1 / 2^48) }' | sort -u | wc -l)" = 3 ]

@@ -1,6 +1,6 @@
 package io.troupe.node.it;
 
-import static io.troupe.node.it.OwnProjects.block;
+import static io.troupe.node.it.DownstreamMavenProjects.block;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
@@ -26,13 +26,13 @@ final class ReadmeExampleTest {
   private static final String NATIVE = "--enable-native-access=ALL-UNNAMED";
 
   @TempDir static Path projectsDir;
-  private static OwnProjects projects;
+  private static DownstreamMavenProjects projects;
 
   @TempDir Path dir;
 
   @BeforeAll
   static void build() throws IOException {
-    projects = new OwnProjects(projectsDir);
+    projects = new DownstreamMavenProjects(projectsDir);
     projects.add("client", CLIENT, Map.of("java/Hello.java", block(CLIENT, "java")));
     projects.add("engine", ENGINE, Map.of("java/Sample.java", withMain(block(ENGINE, "java"))));
     projects.add(
@@ -106,7 +106,7 @@ final class ReadmeExampleTest {
   }
 
   @Test
-  void aPekkoApplicationKeepsItsEventsWithOurPlugins() throws Exception {
+  void pekkoApplicationPersistsEventsWithThePlugins() throws Exception {
     assertThat(projects.java("plugins", "Main", NATIVE).lines())
         .contains("greeter|anna: hello from anna", "greeter|bert: hello from bert");
   }

@@ -12,7 +12,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.testkit.LongTest;
@@ -71,7 +71,7 @@ final class ReleasedDataTest {
         ReleasedDataTest.class.getResourceAsStream("/released/" + name), name);
   }
 
-  static List<String> promised(String listing) throws IOException {
+  static List<String> expectedListing(String listing) throws IOException {
     try (InputStream tree = resource(listing)) {
       return new String(tree.readAllBytes(), java.nio.charset.StandardCharsets.US_ASCII)
           .lines()
@@ -91,18 +91,19 @@ final class ReleasedDataTest {
     keys.put("troupe.node.port", Integer.toString(port));
     keys.put("troupe.tls.local-nodes", data.resolve("local-nodes").toString());
     keys.put("troupe.directory.replicas", seeds.isEmpty() ? "1" : "3");
-    Config config = Configuration.load(Optional.empty(), keys, ConfigFactory.empty());
+    Config config = ConfigurationLoader.load(Optional.empty(), keys, ConfigFactory.empty());
     return NodeRuntime.start(new NodeOptions(roles, data, seeds, config));
   }
 
-  private static void assertWhole(NodeRuntime node) throws Exception {
-    assertWhole(node, "home", "1ef71b5/tree.txt");
+  private static void assertIntact(NodeRuntime node) throws Exception {
+    assertIntact(node, "home", "1ef71b5/tree.txt");
   }
 
-  private static void assertWhole(NodeRuntime node, String volume, String listing)
+  private static void assertIntact(NodeRuntime node, String volume, String listing)
       throws Exception {
     try (VolumeFileSystem files = await(node.client().openFileSystem(volume))) {
-      assertThat(TreeListing.of(files, FileId.ROOT_INODE)).isEqualTo(promised(listing));
+      assertThat(VolumeTreeListing.of(files, FileId.ROOT_INODE))
+          .isEqualTo(expectedListing(listing));
     }
   }
 
@@ -116,23 +117,23 @@ final class ReleasedDataTest {
         "5c46062e/one",
         "5c46062e/killed"
       })
-  void oneNodeHasAll(String archive) throws Exception {
+  void singleNodeServesAllData(String archive) throws Exception {
     unpack(archive, dir);
 
     try (NodeRuntime node = start(dir, 0, List.of(), Map.of())) {
-      assertWhole(node);
+      assertIntact(node);
       assertFilesCanBeChanged(node);
     }
   }
 
   /** Covers ACLs, whiteouts and other features that the first version lacked. */
   @Test
-  void whatCameLaterIsThere() throws Exception {
+  void preservesFeaturesOfLaterVersions() throws Exception {
     unpack("protocol-11/killed", dir);
 
     try (NodeRuntime node = start(dir, 0, List.of(), Map.of())) {
-      assertWhole(node);
-      assertWhole(node, "more", "protocol-11/more.txt");
+      assertIntact(node);
+      assertIntact(node, "more", "protocol-11/more.txt");
     }
   }
 
@@ -150,8 +151,8 @@ final class ReleasedDataTest {
         String path = "/sizes/" + size;
         int kept = size / 2 + 1;
         byte[] expected = Arrays.copyOf(content(home, path), kept);
-        Attributes cut = await(home.truncate(path, kept));
-        assertThat(cut.sizeBytes()).isEqualTo(kept);
+        Attributes truncated = await(home.truncate(path, kept));
+        assertThat(truncated.sizeBytes()).isEqualTo(kept);
         assertThat(content(home, path)).isEqualTo(expected);
 
         expected = Arrays.copyOf(expected, size);
@@ -192,12 +193,12 @@ final class ReleasedDataTest {
         "5c46062e/three"
       })
   @LongTest
-  void threeNodesHaveAll(String archive) throws Exception {
+  void threeNodesServeAllData(String archive) throws Exception {
     unpack(archive, dir);
     List<NodeRuntime> running = new ArrayList<>();
     try {
       startThree(dir, Map.of(), running);
-      assertWhole(running.getFirst());
+      assertIntact(running.getFirst());
     } finally {
       running.forEach(NodeRuntime::close);
     }
@@ -206,7 +207,8 @@ final class ReleasedDataTest {
   /** Starts three nodes. Adds each to {@code running} as it comes up, even if a later one fails. */
   static void startThree(Path dir, Map<String, String> more, List<NodeRuntime> running)
       throws Exception {
-    List<Integer> ports = List.of(FreePort.find(), FreePort.find(), FreePort.find());
+    List<Integer> ports =
+        List.of(FreePortFinder.find(), FreePortFinder.find(), FreePortFinder.find());
     List<String> seeds = ports.stream().map(p -> "127.0.0.1:" + p).toList();
     try (ExecutorService starting = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<NodeRuntime>> nodes = new ArrayList<>();

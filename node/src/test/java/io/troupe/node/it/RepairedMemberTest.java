@@ -7,7 +7,7 @@ import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
-import io.troupe.lsm.group.GroupStart;
+import io.troupe.lsm.group.GroupMemberStorage;
 import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.tool.Repair;
 import io.troupe.lsm.tool.RepairReport;
@@ -43,13 +43,13 @@ final class RepairedMemberTest {
     }
   }
 
-  private static boolean isVotedIn(PartitionStatus partition, NodeId node) {
+  private static boolean hasRejoinedAsVoter(PartitionStatus partition, NodeId node) {
     // Removing the old member and adding the new one each create a view.
     return partition.view() >= 3 && partition.members().contains(new MemberStatus(node, true, 100));
   }
 
   @Test
-  void itJoinsItsGroupsAsAnotherMember() throws Exception {
+  void repairedNodeRejoinsItsGroupsAsANewMember() throws Exception {
     ReleasedDataTest.unpack("1ef71b5/three", dir);
     Path repaired = dir.resolve("n3");
     NodeId node = NodeId.of(Files.readString(repaired.resolve("node.id")).strip());
@@ -71,7 +71,7 @@ final class RepairedMemberTest {
                     .partitions()
                     .toCompletableFuture()
                     .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
-            return all.size() == 4 && all.stream().allMatch(p -> isVotedIn(p, node));
+            return all.size() == 4 && all.stream().allMatch(p -> hasRejoinedAsVoter(p, node));
           });
     } finally {
       running.forEach(NodeRuntime::close);
@@ -79,9 +79,9 @@ final class RepairedMemberTest {
 
     try (Store store = Store.open(repaired.resolve("lsm"), StoreOptions.small())) {
       GroupStore groups = GroupStore.of(store);
-      assertThat(GroupStart.names(groups).keySet())
+      assertThat(GroupMemberStorage.names(groups).keySet())
           .hasSize(5)
-          .allSatisfy(group -> assertThat(GroupStart.member(groups, group)).isPresent());
+          .allSatisfy(group -> assertThat(GroupMemberStorage.member(groups, group)).isPresent());
       assertThat(store.losses("group.")).isEmpty();
     }
   }

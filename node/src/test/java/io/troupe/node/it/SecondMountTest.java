@@ -7,7 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
@@ -40,19 +40,19 @@ final class SecondMountTest {
   private static final int LINES = 300;
 
   @TempDir Path dir;
-  private Path near = Path.of("");
-  private Path far = Path.of("");
+  private Path nodeMount = Path.of("");
+  private Path clientMount = Path.of("");
 
   @BeforeEach
   void makeMountPoints() throws IOException {
-    near = Files.createDirectory(dir.resolve("near"));
-    far = Files.createDirectory(dir.resolve("far"));
+    nodeMount = Files.createDirectory(dir.resolve("near"));
+    clientMount = Files.createDirectory(dir.resolve("far"));
   }
 
   @AfterEach
   void detach() {
-    TroupeProcess.detach(far);
-    TroupeProcess.detach(near);
+    TroupeProcess.detach(clientMount);
+    TroupeProcess.detach(nodeMount);
   }
 
   private static void write(FileChannel file, String text) throws IOException {
@@ -71,7 +71,7 @@ final class SecondMountTest {
         List.of(
             "up",
             "--mount",
-            near.toString(),
+            nodeMount.toString(),
             "--port",
             Integer.toString(port),
             "--data",
@@ -80,10 +80,11 @@ final class SecondMountTest {
 
   private TroupeProcess second(int port) throws IOException {
     return TroupeProcess.start(
-        "is mounted on", List.of("mount", "home", far.toString(), "--node", "127.0.0.1:" + port));
+        "is mounted on",
+        List.of("mount", "home", clientMount.toString(), "--node", "127.0.0.1:" + port));
   }
 
-  private static boolean isGivenUp(TroupeProcess cluster) {
+  private static boolean hasEvictedClient(TroupeProcess cluster) {
     return cluster.output().contains("event=client-silent");
   }
 
@@ -94,28 +95,30 @@ final class SecondMountTest {
 
   @Test
   void worksAgainAfterItsMachineHasSlept() throws Exception {
-    int port = FreePort.find();
+    int port = FreePortFinder.find();
     try (TroupeProcess cluster = cluster(port);
         TroupeProcess sleeper = second(port);
-        FileChannel log = open(far.resolve("log"))) {
+        FileChannel log = open(clientMount.resolve("log"))) {
       write(log, "synced, ");
       log.force(true);
       write(log, "not synced, ");
 
-      sleeper.stop();
+      sleeper.freeze();
       try {
         Eventually.holds(
-            "the cluster gives it up", Duration.ofSeconds(60), () -> isGivenUp(cluster));
+            "the cluster gives it up", Duration.ofSeconds(60), () -> hasEvictedClient(cluster));
       } finally {
-        sleeper.goOn(); // otherwise closing the file would hang
+        sleeper.resume(); // otherwise closing the file would hang
       }
 
       write(log, "after it");
       log.force(true);
-      Files.writeString(far.resolve("new"), "made");
-      assertThat(Files.readString(far.resolve("log"))).isEqualTo("synced, not synced, after it");
-      assertThat(Files.readString(near.resolve("log"))).isEqualTo("synced, not synced, after it");
-      assertThat(Files.readString(near.resolve("new"))).isEqualTo("made");
+      Files.writeString(clientMount.resolve("new"), "made");
+      assertThat(Files.readString(clientMount.resolve("log")))
+          .isEqualTo("synced, not synced, after it");
+      assertThat(Files.readString(nodeMount.resolve("log")))
+          .isEqualTo("synced, not synced, after it");
+      assertThat(Files.readString(nodeMount.resolve("new"))).isEqualTo("made");
     }
   }
 
@@ -154,21 +157,21 @@ final class SecondMountTest {
   }
 
   @Test
-  void whatAllAppendAtTheSameTimeIsThere() throws Exception {
-    int port = FreePort.find();
+  void concurrentAppendsAreAllPreserved() throws Exception {
+    int port = FreePortFinder.find();
     try (TroupeProcess cluster = cluster(port);
         TroupeProcess second = second(port);
         ExecutorService threads = Executors.newFixedThreadPool(5);
         TroupeClient client =
             TroupeClient.connect(
                 "127.0.0.1:" + port,
-                Configuration.load(Optional.empty(), Map.of(), ConfigFactory.empty()))) {
+                ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty()))) {
       TroupeVolume volume = client.openVolume("home").toCompletableFuture().join();
-      Files.createFile(near.resolve("log"));
+      Files.createFile(nodeMount.resolve("log"));
       List<Future<?>> writers = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
-        writers.add(appendLines(threads, near.resolve("log"), "near" + i));
-        writers.add(appendLines(threads, far.resolve("log"), "far" + i));
+        writers.add(appendLines(threads, nodeMount.resolve("log"), "near" + i));
+        writers.add(appendLines(threads, clientMount.resolve("log"), "far" + i));
       }
       writers.add(appendLines(threads, volume));
       for (Future<?> w : writers) {
@@ -192,14 +195,14 @@ final class SecondMountTest {
   }
 
   @Test
-  void locksPartsOfAFileThatTheFirstLocksToo() throws Exception {
-    int port = FreePort.find();
+  void byteRangeLocksWorkAcrossMounts() throws Exception {
+    int port = FreePortFinder.find();
     try (TroupeProcess cluster = cluster(port);
         TroupeProcess second = second(port);
-        FileChannel there = open(far.resolve("f"))) {
+        FileChannel there = open(clientMount.resolve("f"))) {
       write(there, "before");
       there.force(true);
-      try (FileChannel here = open(near.resolve("f"))) {
+      try (FileChannel here = open(nodeMount.resolve("f"))) {
         FileLock lock = here.tryLock(0, 10, false);
         assertThat(lock).isNotNull();
         assertThat(read(there)).isEqualTo("before");

@@ -1,6 +1,6 @@
 package io.troupe.node.it;
 
-import static io.troupe.node.it.NodeHost.TEST_JVM;
+import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 @LongTest
 final class SeedScriptTest {
-  private static final String PATIENT = " -Dtroupe.node.join-timeout=3m";
+  private static final String LONG_JOIN_TIMEOUT = " -Dtroupe.node.join-timeout=3m";
 
   @TempDir Path dir;
 
@@ -29,12 +29,14 @@ final class SeedScriptTest {
   }
 
   @Test
-  void onOneMachineTheyMakeAClosedCluster() throws Exception {
-    try (ClosedCluster cluster = new ClosedCluster(dir)) {
+  void nodesOnOneMachineFormASecuredCluster() throws Exception {
+    try (SecuredClusterFixture cluster = new SecuredClusterFixture(dir)) {
       Future<TroupeProcess> osd =
           inBackground(
-              () -> cluster.node("osd", "--roles osd --port 0 --seed " + cluster.head() + PATIENT));
-      Future<String> volumes = inBackground(() -> cluster.verb("VOLUME", "lsvol"));
+              () ->
+                  cluster.node(
+                      "osd", "--roles osd --port 0 --seed " + cluster.head() + LONG_JOIN_TIMEOUT));
+      Future<String> volumes = inBackground(() -> cluster.runCommand("VOLUME", "lsvol"));
       TroupeProcess head = cluster.startHead(TEST_JVM, "is running", "");
 
       assertThat(osd.get().output()).doesNotContain("open-to-all");
@@ -45,13 +47,14 @@ final class SeedScriptTest {
   }
 
   @Test
-  void nodesThatNameEachOtherBeginAnOpenOneAndSaySo() throws Exception {
-    List<Integer> ports = List.of(FreePort.find(), FreePort.find(), FreePort.find());
+  void mutualSeedsFormAnUnauthenticatedClusterAndWarn() throws Exception {
+    List<Integer> ports =
+        List.of(FreePortFinder.find(), FreePortFinder.find(), FreePortFinder.find());
     String all =
         "--roles dir,mrc -Dtroupe.directory.replicas=3"
-            + PATIENT
+            + LONG_JOIN_TIMEOUT
             + ports.stream().map(p -> " --seed 127.0.0.1:" + p).collect(Collectors.joining());
-    try (ClosedCluster cluster = new ClosedCluster(dir)) {
+    try (SecuredClusterFixture cluster = new SecuredClusterFixture(dir)) {
       List<Future<TroupeProcess>> nodes =
           ports.stream()
               .map(p -> inBackground(() -> cluster.node("node" + p, all + " --port " + p)))

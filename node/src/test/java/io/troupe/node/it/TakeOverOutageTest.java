@@ -3,7 +3,7 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.troupe.fuse.estate.Server;
+import io.troupe.fuse.takeover.MountProcessId;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
@@ -34,7 +34,7 @@ final class TakeOverOutageTest {
             mount.resolve("mount.conf"),
             "troupe.gateway { unsynced-memory = 0, metadata-timeout = 10s }");
     Path nodeMount = Files.createDirectory(dir.resolve("of-node"));
-    String port = Integer.toString(FreePort.find());
+    String port = Integer.toString(FreePortFinder.find());
     List<String> up =
         List.of(
             "up",
@@ -63,7 +63,8 @@ final class TakeOverOutageTest {
                     "--config",
                     config.toString()))) {
       assumeTrue(
-          Shell.attempt(mount, "getfattr -n user." + Server.ATTRIBUTE + " .").status() == 0,
+          ShellRunner.attempt(mount, "getfattr -n user." + MountProcessId.ATTRIBUTE + " .").status()
+              == 0,
           "needs Linux 6.9");
       // Another process holds the file: each child of this JVM would flush an inherited descriptor.
       Process writer =
@@ -75,12 +76,12 @@ final class TakeOverOutageTest {
             "the write has returned",
             Duration.ofMinutes(1),
             () -> mount.resolve("f").toFile().length() == 1);
-        Shell.run(dir, "sync " + mount);
-        ProcessHandle.of(Server.of(mount).pid()).orElseThrow().destroyForcibly();
+        ShellRunner.run(dir, "sync " + mount);
+        ProcessHandle.of(MountProcessId.of(mount).pid()).orElseThrow().destroyForcibly();
         node.kill();
 
         assertThat(
-                Shell.attempt(dir, "LC_ALL=C mkdir home/d 2>&1 | grep 'Input/output error'")
+                ShellRunner.attempt(dir, "LC_ALL=C mkdir home/d 2>&1 | grep 'Input/output error'")
                     .status())
             .isZero();
 

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.troupe.fuse.estate.Server;
+import io.troupe.fuse.takeover.MountProcessId;
 import io.troupe.node.cli.TroupeCommand;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
-import io.troupe.testkit.TestLength;
+import io.troupe.testkit.SuiteLength;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -44,11 +44,11 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Requires({Prerequisite.ATTR, Prerequisite.FIO, Prerequisite.GIT, Prerequisite.SQLITE})
 @LongTest
 final class TakeOverTest {
-  private static final int KILLS = Integer.getInteger("kills", TestLength.of(1, 2));
+  private static final int KILLS = Integer.getInteger("kills", SuiteLength.of(1, 2));
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   /** Shell commands that run in a loop with the counter {@code $n}, and must never fail. */
-  private static final Map<String, String> WORK =
+  private static final Map<String, String> WORKLOADS =
       Map.of(
           "names",
               "mkdir d; (set -C; echo $n >d/f); ln d/f d/g; ln -s f d/s; mv d/g d/h; rm d/f d/s; test $(cat d/h) = $n; rm d/h; rmdir d",
@@ -60,20 +60,21 @@ final class TakeOverTest {
           "fio",
               "fio --name=f --size=1m --bs=8k --rw=randwrite --fsync=32 --verify=crc32c --verify_state_save=0 --randseed=$n >/dev/null");
 
-  private Optional<SharedVolume> volume = Optional.empty();
+  private Optional<MultiMountFixture> volume = Optional.empty();
   private Path outside = Path.of("");
   private Path mount = Path.of("");
   private Path other = Path.of("");
 
   @BeforeAll
   void mount(@TempDir Path dir) throws IOException {
-    SharedVolume shared = new SharedVolume(dir);
+    MultiMountFixture shared = new MultiMountFixture(dir);
     volume = Optional.of(shared);
     outside = dir;
     other = shared.first();
     mount = shared.mount("home", "--config", configure("").toString());
     assumeTrue(
-        Shell.attempt(mount, "getfattr -n user." + Server.ATTRIBUTE + " .").status() == 0,
+        ShellRunner.attempt(mount, "getfattr -n user." + MountProcessId.ATTRIBUTE + " .").status()
+            == 0,
         "needs Linux 6.9");
   }
 
@@ -83,18 +84,19 @@ final class TakeOverTest {
 
   @AfterAll
   void unmount() {
-    Shell.Outcome unused =
+    ShellRunner.Outcome unused =
         // this also ends the mount's last process
-        Shell.attempt(outside, "timeout 20 umount " + mount);
-    volume.ifPresent(SharedVolume::close);
+        ShellRunner.attempt(outside, "timeout 20 umount " + mount);
+    volume.ifPresent(MultiMountFixture::close);
   }
 
   /** Kills the mount's process, and returns how long the mount was unavailable. */
   private Duration kill() throws IOException {
-    Server before = Server.of(mount);
+    MountProcessId before = MountProcessId.of(mount);
     long killed = System.nanoTime();
     assertThat(ProcessHandle.of(before.pid()).orElseThrow().destroyForcibly()).isTrue();
-    Eventually.holds("another process serves", LIMIT, () -> !Server.of(mount).equals(before));
+    Eventually.holds(
+        "another process serves", LIMIT, () -> !MountProcessId.of(mount).equals(before));
     return Duration.ofNanos(System.nanoTime() - killed);
   }
 
@@ -110,26 +112,26 @@ final class TakeOverTest {
   }
 
   @Test
-  void filesStayOpenAndLockedWithAllThatWasWritten() throws IOException {
-    try (FileChannel nameless = open(mount.resolve("nameless"));
+  void openFilesLocksAndWritesSurvive() throws IOException {
+    try (FileChannel unlinked = open(mount.resolve("nameless"));
         FileChannel locked = open(mount.resolve("locked"));
         FileChannel there = open(other.resolve("locked"));
-        FileChannel untold = open(mount.resolve("untold"))) {
-      nameless.write(UTF_8.encode("without a name"));
+        FileChannel unflushed = open(mount.resolve("untold"))) {
+      unlinked.write(UTF_8.encode("without a name"));
       Files.delete(mount.resolve("nameless"));
       FileLock lock = locked.lock(0, 10, false);
-      untold.write(UTF_8.encode("no MRC has heard of this"));
+      unflushed.write(UTF_8.encode("no MRC has heard of this"));
 
       kill();
 
       assertThat(other.resolve("untold")).hasContent("no MRC has heard of this");
       assertThat(there.tryLock(5, 1, true)).isNull();
-      Server before = Server.of(mount);
+      MountProcessId before = MountProcessId.of(mount);
 
       assertThat(TroupeCommand.run("remount", mount.toString())).isZero();
 
-      assertThat(Server.of(mount)).isNotEqualTo(before);
-      assertThat(read(nameless)).isEqualTo("without a name");
+      assertThat(MountProcessId.of(mount)).isNotEqualTo(before);
+      assertThat(read(unlinked)).isEqualTo("without a name");
       assertThat(there.tryLock(5, 1, true)).isNull();
       lock.release();
       assertThat(there.tryLock(5, 1, true)).isNotNull();
@@ -138,17 +140,18 @@ final class TakeOverTest {
   }
 
   @Test
-  void aProcessThatIsKilledWhileItTakesOverIsFollowedToo() throws IOException {
+  void survivesACrashDuringTakeover() throws IOException {
     try (FileChannel file = open(mount.resolve("twice"))) {
       file.write(UTF_8.encode("still open"));
-      ProcessHandle first = ProcessHandle.of(Server.of(mount).pid()).orElseThrow();
-      ProcessHandle keeper = first.children().findAny().orElseThrow();
+      ProcessHandle first = ProcessHandle.of(MountProcessId.of(mount).pid()).orElseThrow();
+      ProcessHandle supervisor = first.children().findAny().orElseThrow();
 
       first.destroyForcibly();
-      Eventually.holds("the next one starts", LIMIT, () -> keeper.children().findAny().isPresent());
-      keeper.children().forEach(ProcessHandle::destroyForcibly);
+      Eventually.holds(
+          "the next one starts", LIMIT, () -> supervisor.children().findAny().isPresent());
+      supervisor.children().forEach(ProcessHandle::destroyForcibly);
 
-      assertThat(Server.of(mount).pid()).isNotEqualTo(first.pid());
+      assertThat(MountProcessId.of(mount).pid()).isNotEqualTo(first.pid());
       assertThat(read(file)).isEqualTo("still open");
     }
   }
@@ -159,13 +162,13 @@ final class TakeOverTest {
   }
 
   @Test
-  void aTypingErrorInTheConfigurationEndsNoMount() throws IOException {
-    Server before = Server.of(mount);
+  void mountSurvivesAConfigurationTypo() throws IOException {
+    MountProcessId before = MountProcessId.of(mount);
     configure("troupe.fuse.request = 32");
     try (TroupeProcess remount =
         TroupeProcess.start("troupe: ", List.of("remount", mount.toString()))) {
       assertThat(remount.readyLine()).contains("cannot remount", "troupe.fuse.request");
-      assertThat(Server.of(mount)).isEqualTo(before);
+      assertThat(MountProcessId.of(mount)).isEqualTo(before);
 
       kill();
     } finally {
@@ -181,20 +184,22 @@ final class TakeOverTest {
         kill -9 %2$d
         LC_ALL=C stat --cached=never -Lc '%%F %%h' /dev/fd/3 /dev/fd/4
         """
-            .formatted(mount, Server.of(mount).pid());
+            .formatted(mount, MountProcessId.of(mount).pid());
 
-    assertThat(Shell.run(outside, script)).isEqualTo("directory 0\nfifo 0\n");
+    assertThat(ShellRunner.run(outside, script)).isEqualTo("directory 0\nfifo 0\n");
   }
 
   @Test
   void aKilledSupervisorIsReplaced() throws IOException {
-    ProcessHandle server = ProcessHandle.of(Server.of(mount).pid()).orElseThrow();
-    ProcessHandle keeper = server.children().findAny().orElseThrow();
+    ProcessHandle server = ProcessHandle.of(MountProcessId.of(mount).pid()).orElseThrow();
+    ProcessHandle supervisor = server.children().findAny().orElseThrow();
 
-    keeper.destroyForcibly();
+    supervisor.destroyForcibly();
 
     Eventually.holds(
-        "another supervisor runs", LIMIT, () -> server.children().anyMatch(c -> !c.equals(keeper)));
+        "another supervisor runs",
+        LIMIT,
+        () -> server.children().anyMatch(c -> !c.equals(supervisor)));
     kill();
   }
 
@@ -203,7 +208,7 @@ final class TakeOverTest {
     return Files.exists(count) ? (int) Files.size(count) : 0;
   }
 
-  private Process begin(String work, String round) throws IOException {
+  private Process startWorkload(String work, String round) throws IOException {
     String script =
         "mkdir %1$s/%2$s; cd %1$s/%2$s; n=1; until [ -e %3$s/stop ]; do %4$s; echo >>%3$s/%2$s.rounds; n=$((n + 1)); done"
             .formatted(mount, work, outside, round);
@@ -213,7 +218,7 @@ final class TakeOverTest {
         .start();
   }
 
-  private void allGetOn(Map<String, Process> programs) throws IOException {
+  private void awaitProgress(Map<String, Process> programs) throws IOException {
     for (Map.Entry<String, Process> p : programs.entrySet()) {
       int before = rounds(p.getKey());
       Eventually.holds(
@@ -226,20 +231,20 @@ final class TakeOverTest {
   }
 
   @Test
-  void noProgramNoticesMoreThanAPause() throws IOException {
+  void takeoverOnlyPausesApplications() throws IOException {
     Map<String, Process> programs = new TreeMap<>();
     List<Duration> pauses = new ArrayList<>();
     try {
-      for (Map.Entry<String, String> work : WORK.entrySet()) {
-        programs.put(work.getKey(), begin(work.getKey(), work.getValue()));
+      for (Map.Entry<String, String> work : WORKLOADS.entrySet()) {
+        programs.put(work.getKey(), startWorkload(work.getKey(), work.getValue()));
       }
       for (int i = 0; i < KILLS; i++) {
-        allGetOn(programs);
+        awaitProgress(programs);
         pauses.add(kill());
       }
-      allGetOn(programs);
+      awaitProgress(programs);
       assertThat(TroupeCommand.run("remount", mount.toString())).isZero();
-      allGetOn(programs);
+      awaitProgress(programs);
       Files.createFile(outside.resolve("stop"));
       programs.forEach(
           (work, p) ->
@@ -259,9 +264,10 @@ final class TakeOverTest {
         .isEqualTo(
             IntStream.range(10, 10 * rounds("appends") + 10).mapToObj(Integer::toString).toList());
     assertThat(
-            Shell.run(other, "sqlite3 sqlite/db 'pragma integrity_check; select count(*) from t'"))
+            ShellRunner.run(
+                other, "sqlite3 sqlite/db 'pragma integrity_check; select count(*) from t'"))
         .isEqualTo("ok\n" + rounds("sqlite") + "\n");
-    assertThat(Shell.run(other, "cd git && git fsck && git rev-list --count HEAD"))
+    assertThat(ShellRunner.run(other, "cd git && git fsck && git rev-list --count HEAD"))
         .isEqualTo(rounds("git") + "\n");
   }
 }

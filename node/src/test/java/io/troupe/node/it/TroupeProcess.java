@@ -70,14 +70,15 @@ final class TroupeProcess implements AutoCloseable {
   }
 
   /**
-   * Starts the node of another build, or else the one under test as {@link NodeHost#TEST_JVM}.
+   * Starts the node of another build, or else the one under test as {@link
+   * NodeLaunchMode#TEST_JVM}.
    *
    * @param build classes that take the place of those under test
    */
   static TroupeProcess start(Optional<Path> build, String readyMark, List<String> args)
       throws IOException {
     if (build.isEmpty()) {
-      return NodeHost.TEST_JVM.start(readyMark, args);
+      return NodeLaunchMode.TEST_JVM.start(readyMark, args);
     }
     String rest = JAR.isEmpty() ? System.getProperty("java.class.path") : JAR;
     String classes = build.get() + File.pathSeparator + rest;
@@ -107,7 +108,7 @@ final class TroupeProcess implements AutoCloseable {
         ? command(List.of(), System.getProperty("java.class.path"), args)
         : command(
             List.of(
-                TrainedJvm.OPTION,
+                JvmStartupCache.OPTION,
                 "-Xlog:aot=off,cds=off",
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:ArchiveRelocationMode=0"),
@@ -127,7 +128,7 @@ final class TroupeProcess implements AutoCloseable {
   }
 
   private static List<String> withTestDefaults(List<String> args) {
-    return List.of("node", "up").contains(args.getFirst()) && !isAboutKeys(args)
+    return List.of("node", "up").contains(args.getFirst()) && !configuresSecurity(args)
         ? Stream.concat(args.stream(), Stream.of("-Dtroupe.security=none")).toList()
         : args;
   }
@@ -136,7 +137,7 @@ final class TroupeProcess implements AutoCloseable {
    * Whether the arguments configure security. Other nodes run unauthenticated: they start faster
    * and leave nothing in the home directory.
    */
-  private static boolean isAboutKeys(List<String> args) {
+  private static boolean configuresSecurity(List<String> args) {
     return args.stream()
         .anyMatch(a -> a.startsWith(LOCAL_NODES) || a.startsWith("-Dtroupe.security="));
   }
@@ -223,12 +224,12 @@ final class TroupeProcess implements AutoCloseable {
    * Sends SIGSTOP, simulating a suspended machine, and waits until all threads have stopped. On a
    * busy machine they keep running for a while.
    */
-  void stop() {
+  void freeze() {
     signal(19);
-    Eventually.holds("it stands still", Duration.ofSeconds(STOP_SECONDS), this::standsStill);
+    Eventually.holds("it stands still", Duration.ofSeconds(STOP_SECONDS), this::isFrozen);
   }
 
-  private boolean standsStill() throws IOException {
+  private boolean isFrozen() throws IOException {
     try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
       for (Path thread : threads.toList()) {
         String stat = Files.readString(thread.resolve("stat"));
@@ -241,8 +242,8 @@ final class TroupeProcess implements AutoCloseable {
     }
   }
 
-  /** Sends SIGCONT after {@link #stop}. */
-  void goOn() {
+  /** Sends SIGCONT after {@link #freeze}. */
+  void resume() {
     signal(18);
   }
 
@@ -270,7 +271,7 @@ final class TroupeProcess implements AutoCloseable {
   /** {@code kill -9}. */
   void kill() {
     requireOwnProcess();
-    killWithKeeper();
+    killWithSupervisor();
     await(STOP_SECONDS);
   }
 
@@ -283,7 +284,7 @@ final class TroupeProcess implements AutoCloseable {
   /**
    * Kills the descendants too, as a machine crash would, so that no process takes over the mount.
    */
-  private void killWithKeeper() {
+  private void killWithSupervisor() {
     process.descendants().forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly();
   }
@@ -326,7 +327,7 @@ final class TroupeProcess implements AutoCloseable {
   @Override
   public void close() {
     if (process.isAlive()) {
-      killWithKeeper();
+      killWithSupervisor();
       await(STOP_SECONDS);
     }
   }
@@ -350,7 +351,7 @@ final class TroupeProcess implements AutoCloseable {
   static void detach(Path mount) {
     try {
       if (Files.readString(Path.of("/proc/self/mounts")).contains(" " + mount + " ")) {
-        Shell.run(Path.of("/"), "umount -l '" + mount + "'");
+        ShellRunner.run(Path.of("/"), "umount -l '" + mount + "'");
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

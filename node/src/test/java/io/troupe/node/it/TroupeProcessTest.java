@@ -8,9 +8,9 @@ import org.junit.jupiter.api.Test;
 /** Checks the startup cache, without which the other tests still pass but take minutes longer. */
 final class TroupeProcessTest {
   @Test
-  void laterProcessesStartWithWhatTheFirstHasLeft() {
+  void startupCacheIsCreated() {
     assumeFalse(System.getProperty("troupe.test.jar", "").isEmpty(), "classes have no cache");
 
-    assertThat(TrainedJvm.CACHE).exists();
+    assertThat(JvmStartupCache.CACHE).exists();
   }
 }

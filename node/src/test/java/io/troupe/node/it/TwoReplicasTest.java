@@ -42,17 +42,17 @@ final class TwoReplicasTest {
 
   @Test
   void eitherReplicaCanBeLostAndAStaleOneReturnsNoWrongData() throws Exception {
-    try (ContentCluster cluster =
-        new ContentCluster(dir, "-Dtroupe.directory.balance-interval=0")) {
-      TroupeProcess first = cluster.osd(NodeHost.OWN_PROCESS, 0);
-      TroupeProcess second = cluster.osd(NodeHost.OWN_PROCESS, 1);
-      cluster.verb("start a third node", "mkvol", "early", "--replicas", "2");
-      TroupeProcess third = cluster.osd(NodeHost.TEST_JVM, 2);
-      cluster.verb("volume v", "mkvol", "v", "--replicas", "1");
+    try (OsdClusterFixture cluster =
+        new OsdClusterFixture(dir, "-Dtroupe.directory.balance-interval=0")) {
+      TroupeProcess first = cluster.osd(NodeLaunchMode.OWN_PROCESS, 0);
+      TroupeProcess second = cluster.osd(NodeLaunchMode.OWN_PROCESS, 1);
+      cluster.runCommand("start a third node", "mkvol", "early", "--replicas", "2");
+      TroupeProcess third = cluster.osd(NodeLaunchMode.TEST_JVM, 2);
+      cluster.runCommand("volume v", "mkvol", "v", "--replicas", "1");
       try (TroupeClient troupe = cluster.connect()) {
         TroupeVolume volume = get(troupe.openVolume("v"));
         get(volume.setNewFileReplicas("/", 2));
-        assertThat(cluster.verb("replicas", "lsvol", "--json"))
+        assertThat(cluster.runCommand("replicas", "lsvol", "--json"))
             .doesNotContainPattern("\"replicas\": ?1");
         awaitHealthy(troupe, 3);
         write(volume);
@@ -67,10 +67,10 @@ final class TwoReplicasTest {
         get(verify());
 
         second.kill();
-        cluster.osd(NodeHost.TEST_JVM, 0);
+        cluster.osd(NodeLaunchMode.TEST_JVM, 0);
         write(volume);
         CompletionStage<Void> waitingReads = verify();
-        second = cluster.osd(NodeHost.OWN_PROCESS, 1);
+        second = cluster.osd(NodeLaunchMode.OWN_PROCESS, 1);
         get(waitingReads);
         awaitHealthy(troupe, 3);
 
@@ -100,7 +100,7 @@ final class TwoReplicasTest {
   }
 
   private static NodeId id(TroupeProcess node) {
-    return NodeId.of(ContentCluster.uuid(node));
+    return NodeId.of(OsdClusterFixture.uuid(node));
   }
 
   private static void awaitHealthy(TroupeClient troupe, int voters) {

@@ -9,10 +9,10 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.TestLength;
+import io.troupe.testkit.SuiteLength;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -48,7 +48,7 @@ final class UpgradeTest {
   void prepare() throws IOException {
     newer = NewerBuild.compile(dir.resolve("newer"));
     while (ports.size() < NODES) {
-      int port = FreePort.find();
+      int port = FreePortFinder.find();
       if (!ports.contains(port)) {
         ports.add(port);
       }
@@ -97,22 +97,22 @@ final class UpgradeTest {
   }
 
   /** Writes files and reads them back until it is stopped. */
-  private static final class Application {
+  private static final class ReadWriteWorkload {
     private final TroupeVolume volume;
     private final AtomicInteger done = new AtomicInteger();
     private final CompletableFuture<Void> end;
-    private final Pace pace = new Pace();
-    private volatile boolean ends;
+    private final WorkloadThrottle workloadThrottle = new WorkloadThrottle();
+    private volatile boolean stopRequested;
 
-    Application(TroupeVolume volume) {
+    ReadWriteWorkload(TroupeVolume volume) {
       this.volume = volume;
       this.end =
           CompletableFuture.runAsync(
               () -> {
-                while (!ends) {
+                while (!stopRequested) {
                   write(done.get());
                   read(done.getAndIncrement() / 2);
-                  pace.step();
+                  workloadThrottle.step();
                 }
               },
               task -> Thread.ofPlatform().daemon().name("application").start(task));
@@ -139,13 +139,13 @@ final class UpgradeTest {
 
     void await(int more) {
       int target = done.get() + more;
-      pace.atFullSpeed(
+      workloadThrottle.atFullSpeed(
           () -> Eventually.holds("work", LIMIT, () -> done.get() >= target || end.isDone()));
       assertThat(end).isNotCompletedExceptionally();
     }
 
-    void end() {
-      ends = true;
+    void stopAndVerify() {
+      stopRequested = true;
       end.join();
       for (int i = 0; i < done.get(); i++) {
         read(i);
@@ -155,12 +155,12 @@ final class UpgradeTest {
 
   /** Whether the upgrade begins with the oldest node, which is the harder case. */
   static List<Boolean> orders() {
-    return TestLength.isFull() ? List.of(true, false) : List.of(true);
+    return SuiteLength.isFull() ? List.of(true, false) : List.of(true);
   }
 
   @ParameterizedTest
   @MethodSource("orders")
-  void nodeByNodeWhileItIsUsed(boolean fromTheFirst) {
+  void rollingUpgradeUnderLoad(boolean fromTheFirst) {
     List<CompletableFuture<TroupeProcess>> founders = new ArrayList<>();
     for (int i = 0; i < NODES; i++) {
       founders.add(node(Optional.empty(), i));
@@ -169,27 +169,28 @@ final class UpgradeTest {
       nodes[i] = founders.get(i).join();
     }
     TroupeProcess gateway = node(Optional.empty(), "gateway", 0, "gateway");
-    String entrance = gateway.readyLine().replaceAll(".* on (\\S+:\\d+).*", "$1");
+    String gatewayAddress = gateway.readyLine().replaceAll(".* on (\\S+:\\d+).*", "$1");
     started(
         Optional.empty(),
         "volume v",
         List.of("mkvol", "v", "--metadata-replicas", "3", "--node", address(0)));
     // Requests to an OSD wait while it restarts, which is slow on a busy machine.
-    Map<String, String> patient = Map.of("troupe.gateway.content-timeout", LIMIT.toSeconds() + "s");
-    Config config = Configuration.load(Optional.empty(), patient, ConfigFactory.empty());
-    try (TroupeClient troupe = TroupeClient.connect(entrance, config)) {
-      Application application =
-          new Application(troupe.openVolume("v").toCompletableFuture().join());
-      application.await(20);
+    Map<String, String> longTimeout =
+        Map.of("troupe.gateway.content-timeout", LIMIT.toSeconds() + "s");
+    Config config = ConfigurationLoader.load(Optional.empty(), longTimeout, ConfigFactory.empty());
+    try (TroupeClient troupe = TroupeClient.connect(gatewayAddress, config)) {
+      ReadWriteWorkload readWriteWorkload =
+          new ReadWriteWorkload(troupe.openVolume("v").toCompletableFuture().join());
+      readWriteWorkload.await(20);
       for (int i = 0; i < NODES; i++) {
         int next = fromTheFirst ? i : NODES - 1 - i;
         assertThat(nodes[next].terminate()).isIn(0, 143);
         nodes[next] = node(Optional.of(newer), next).join();
-        application.await(20);
+        readWriteWorkload.await(20);
       }
       // One node of the old version is left.
       assertThat(outputs()).doesNotContain("event=new-message");
-      application.end();
+      readWriteWorkload.stopAndVerify();
     }
     gateway.terminate();
     node(Optional.of(newer), "gateway", 0, "gateway");

@@ -8,16 +8,16 @@ import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.security.Key;
-import io.troupe.actors.security.Mode;
-import io.troupe.actors.security.Security;
+import io.troupe.actors.security.SecurityMode;
+import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.security.TlsCredentials;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
-import io.troupe.actors.stream.Responder;
 import io.troupe.actors.stream.StreamSettings;
-import io.troupe.actors.stream.Transfer;
-import io.troupe.node.config.Configuration;
+import io.troupe.actors.stream.TransferResult;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
@@ -52,35 +52,35 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests object streams over UDP through a relay that inspects and modifies datagrams. */
 @Timeout(120)
 final class EncryptedStreamsTest {
-  private static final TestKeys KEYS = new TestKeys();
+  private static final ClusterKeyFixture KEYS = new ClusterKeyFixture();
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 3);
   private static final String TEXT = "what nobody else is to read. ";
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   private final Map<Long, byte[]> stored = new ConcurrentHashMap<>();
   private final List<AutoCloseable> open = new ArrayList<>();
-  private final AtomicBoolean changesNext = new AtomicBoolean();
-  private volatile boolean hasRead;
+  private final AtomicBoolean corruptNext = new AtomicBoolean();
+  private volatile boolean sawPlaintext;
 
   @AfterEach
   void close() {
     CloseHelper.closeAll(open.reversed());
   }
 
-  private static StreamSettings settings(Security security) {
-    Config all = Configuration.load(Optional.empty(), Map.of(), ConfigFactory.empty());
-    return StreamSettings.of(all.getConfig("troupe.stream"), security);
+  private static StreamSettings settings(TlsContext tlsContext) {
+    Config all = ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty());
+    return StreamSettings.of(all.getConfig("troupe.stream"), tlsContext);
   }
 
-  private ObjectStreamClient client(Security security) {
-    ObjectStreamClient client = ObjectStreamClient.start(settings(security));
+  private ObjectStreamClient client(TlsContext tlsContext) {
+    ObjectStreamClient client = ObjectStreamClient.start(settings(tlsContext));
     open.add(client);
     return client;
   }
 
-  private StreamEndpoint osd(Security security) throws IOException {
+  private StreamEndpoint osd(TlsContext tlsContext) throws IOException {
     ObjectStreamServer server =
-        ObjectStreamServer.start(settings(security), "127.0.0.1", this::serve);
+        ObjectStreamServer.start(settings(tlsContext), "127.0.0.1", this::serve);
     open.add(server);
     StreamEndpoint real = server.endpoint();
     return new StreamEndpoint(
@@ -91,14 +91,14 @@ final class EncryptedStreamsTest {
   }
 
   private int relayTo(String address) throws IOException {
-    DatagramSocket way = new DatagramSocket(0, InetAddress.getLoopbackAddress());
-    way.setReceiveBufferSize(4 << 20);
-    open.add(way);
-    Thread.ofPlatform().daemon().start(() -> relay(way, ClusterNode.socket(address)));
-    return way.getLocalPort();
+    DatagramSocket socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+    socket.setReceiveBufferSize(4 << 20);
+    open.add(socket);
+    Thread.ofPlatform().daemon().start(() -> relay(socket, ClusterNode.socket(address)));
+    return socket.getLocalPort();
   }
 
-  private void serve(ObjectRequest r, MemorySegment payload, Responder responder) {
+  private void serve(ObjectRequest r, MemorySegment payload, ObjectResponder responder) {
     if (!responder.begin()) {
       return;
     }
@@ -111,23 +111,23 @@ final class EncryptedStreamsTest {
   }
 
   /** Relays datagrams until the socket is closed. */
-  private void relay(DatagramSocket way, SocketAddress osd) {
+  private void relay(DatagramSocket socket, SocketAddress osd) {
     byte[] bytes = new byte[1 << 16];
     SocketAddress client = osd;
-    while (!way.isClosed()) {
+    while (!socket.isClosed()) {
       try {
         DatagramPacket p = new DatagramPacket(bytes, bytes.length);
-        way.receive(p);
+        socket.receive(p);
         boolean isAnswer = p.getSocketAddress().equals(osd);
         client = isAnswer ? client : p.getSocketAddress();
         if (new String(bytes, 0, p.getLength(), StandardCharsets.ISO_8859_1).contains(TEXT)) {
-          hasRead = true;
+          sawPlaintext = true;
         }
-        if (p.getLength() > 1200 && changesNext.getAndSet(false)) {
+        if (p.getLength() > 1200 && corruptNext.getAndSet(false)) {
           bytes[1000] ^= 1;
         }
         p.setSocketAddress(isAnswer ? client : osd);
-        way.send(p);
+        socket.send(p);
       } catch (IOException e) {
         client = osd;
       }
@@ -139,7 +139,7 @@ final class EncryptedStreamsTest {
         TEXT.repeat(length / TEXT.length() + 1).getBytes(StandardCharsets.UTF_8), length);
   }
 
-  private static boolean does(
+  private static boolean transfers(
       ObjectStreamClient client,
       StreamEndpoint osd,
       ObjectRequest.Kind kind,
@@ -147,17 +147,18 @@ final class EncryptedStreamsTest {
       byte[] bytes) {
     ObjectRequest request = new ObjectRequest(kind, FILE, object, 0, bytes.length, 0, 1);
     return client.transfer(osd, request, MemorySegment.ofArray(bytes)).toCompletableFuture().join()
-        instanceof Result.Ok<Transfer>;
+        instanceof Result.Ok<TransferResult>;
   }
 
   private static boolean writes(
       ObjectStreamClient client, StreamEndpoint osd, long object, int length) {
-    return does(client, osd, ObjectRequest.Kind.WRITE, object, content(length));
+    return transfers(client, osd, ObjectRequest.Kind.WRITE, object, content(length));
   }
 
   @ParameterizedTest
   @CsvSource({"TLS,TLS,false", "PREFER,ACCEPT,false", "ACCEPT,PREFER,true"})
-  void carriesObjectsBothWays(Mode ofClient, Mode ofOsd, boolean isReadable) throws IOException {
+  void transfersObjectsInBothDirections(
+      SecurityMode ofClient, SecurityMode ofOsd, boolean isReadable) throws IOException {
     StreamEndpoint osd = osd(KEYS.security(ofOsd));
     ObjectStreamClient client = client(KEYS.security(ofClient));
 
@@ -171,18 +172,20 @@ final class EncryptedStreamsTest {
               byte[] read = new byte[length];
               Eventually.holds("written", LIMIT, () -> writes(client, osd, length, length));
               Eventually.holds(
-                  "read", LIMIT, () -> does(client, osd, ObjectRequest.Kind.READ, length, read));
+                  "read",
+                  LIMIT,
+                  () -> transfers(client, osd, ObjectRequest.Kind.READ, length, read));
               assertThat(read).isEqualTo(content(length));
             });
 
-    assertThat(hasRead).isEqualTo(isReadable);
+    assertThat(sawPlaintext).isEqualTo(isReadable);
   }
 
   @Test
   void worksWithoutAResponsePortAsOlderPeersDo() throws IOException {
-    StreamEndpoint osd = osd(KEYS.security(Mode.TLS));
+    StreamEndpoint osd = osd(KEYS.security(SecurityMode.TLS));
     StreamEndpoint older = new StreamEndpoint(osd.hostId(), osd.driverDirectory(), osd.udp());
-    ObjectStreamClient client = client(KEYS.security(Mode.TLS));
+    ObjectStreamClient client = client(KEYS.security(SecurityMode.TLS));
 
     Eventually.holds("written", LIMIT, () -> writes(client, older, 1, 4096));
   }
@@ -190,28 +193,29 @@ final class EncryptedStreamsTest {
   @Test
   void sendsAnEncryptedMibInAtMost25SystemCalls() {
     ObjectStreamServer server =
-        ObjectStreamServer.start(settings(KEYS.security(Mode.TLS)), "127.0.0.1", this::serve);
+        ObjectStreamServer.start(
+            settings(KEYS.security(SecurityMode.TLS)), "127.0.0.1", this::serve);
     open.add(server);
     StreamEndpoint osd = server.endpoint().withHostId("elsewhere");
-    ObjectStreamClient client = client(KEYS.security(Mode.TLS));
+    ObjectStreamClient client = client(KEYS.security(SecurityMode.TLS));
     byte[] read = new byte[1 << 20];
     Eventually.holds("written", LIMIT, () -> writes(client, osd, 1, read.length));
     long before = server.sendCalls();
 
     for (int i = 0; i < 20; i++) {
-      assertThat(does(client, osd, ObjectRequest.Kind.READ, 1, read)).isTrue();
+      assertThat(transfers(client, osd, ObjectRequest.Kind.READ, 1, read)).isTrue();
     }
 
     assertThat(server.sendCalls() - before).isBetween(20L * 16, 20L * 25);
   }
 
   @Test
-  void whatWasChangedOnItsWayIsNotStoredAndAnotherConnectionFollows() throws IOException {
-    StreamEndpoint osd = osd(KEYS.security(Mode.TLS));
-    ObjectStreamClient client = client(KEYS.security(Mode.TLS));
+  void tamperedWriteIsRejectedAndClientReconnects() throws IOException {
+    StreamEndpoint osd = osd(KEYS.security(SecurityMode.TLS));
+    ObjectStreamClient client = client(KEYS.security(SecurityMode.TLS));
     Eventually.holds("connected", LIMIT, () -> writes(client, osd, 0, 1));
 
-    changesNext.set(true);
+    corruptNext.set(true);
 
     assertThat(writes(client, osd, 1, 65_536)).isFalse();
     assertThat(stored).doesNotContainKey(1L);
@@ -221,32 +225,34 @@ final class EncryptedStreamsTest {
 
   @Test
   void sharedMemoryIsPrivateWithoutKeysToo() throws IOException {
-    Path driver = Path.of(osd(Security.NONE).driverDirectory());
+    Path driver = Path.of(osd(TlsContext.NONE).driverDirectory());
 
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(driver)))
         .isEqualTo("rwx------");
   }
 
   @Test
-  void servesNobodyWithoutAKeyThatCounts() throws IOException {
-    Security ofOsd = KEYS.security(Mode.TLS);
+  void refusesClientsWithoutAValidKey() throws IOException {
+    TlsContext ofOsd = KEYS.security(SecurityMode.TLS);
     StreamEndpoint osd = osd(ofOsd);
-    Key key = KEYS.client("laptop");
-    Key foreign = new TestKeys().client("stranger");
-    ObjectStreamClient member = client(Security.of(Mode.TLS, key));
+    TlsCredentials tlsCredentials = KEYS.client("laptop");
+    TlsCredentials foreign = new ClusterKeyFixture().client("stranger");
+    ObjectStreamClient member = client(TlsContext.of(SecurityMode.TLS, tlsCredentials));
     Eventually.holds("written", LIMIT, () -> writes(member, osd, 0, 100));
 
-    ofOsd.withdraw(key.bearer().orElseThrow());
+    ofOsd.revoke(tlsCredentials.subject().orElseThrow());
 
     for (ObjectStreamClient client :
         List.of(
             member,
-            client(Security.NONE),
+            client(TlsContext.NONE),
             client(
-                Security.of(
-                    Mode.TLS, new Key(foreign.secret(), foreign.chain(), key.authorities()))))) {
+                TlsContext.of(
+                    SecurityMode.TLS,
+                    new TlsCredentials(
+                        foreign.privateKey(), foreign.chain(), tlsCredentials.authorities()))))) {
       byte[] read = new byte[100];
-      assertThat(does(client, osd, ObjectRequest.Kind.READ, 0, read)).isFalse();
+      assertThat(transfers(client, osd, ObjectRequest.Kind.READ, 0, read)).isFalse();
       assertThat(read).containsOnly(0);
     }
     assertThat(

@@ -3,13 +3,13 @@ package io.troupe.node.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.security.Bearer;
-import io.troupe.actors.security.Key;
+import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.KeyFile;
-import io.troupe.actors.security.Mode;
-import io.troupe.actors.security.Pem;
-import io.troupe.actors.security.Security;
-import io.troupe.sharding.security.Renewal;
+import io.troupe.actors.security.PemCodec;
+import io.troupe.actors.security.SecurityMode;
+import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.security.TlsCredentials;
+import io.troupe.sharding.security.CertificateRenewer;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class KeyFileTest {
-  private final TestKeys keys = new TestKeys();
-  private final Key key = keys.client("laptop");
+  private final ClusterKeyFixture keys = new ClusterKeyFixture();
+  private final TlsCredentials tlsCredentials = keys.client("laptop");
 
   @TempDir Path dir;
 
@@ -36,13 +36,13 @@ final class KeyFileTest {
   }
 
   @Test
-  void aNewOneIsForItsOwnerAloneAndARenewedOneForWhoCouldReadIt() throws IOException {
+  void newFileIsPrivateAndRenewalKeepsPermissions() throws IOException {
     Path file = dir.resolve("key.pem");
-    new KeyFile(file).write(key);
+    new KeyFile(file).write(tlsCredentials);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
-    Key renewed = keys.client("laptop");
+    TlsCredentials renewed = keys.client("laptop");
 
     new KeyFile(Files.createSymbolicLink(dir.resolve("link"), file)).write(renewed);
 
@@ -52,9 +52,11 @@ final class KeyFileTest {
   }
 
   @Test
-  void readsWhatEditorsAndOtherToolsLeave() throws IOException {
-    assertThat(with("\uFEFFBag Attributes\r\n" + Pem.of(key).replace("\n", "\r\n")).read())
-        .isEqualTo(key);
+  void toleratesBomCrLfAndLeadingText() throws IOException {
+    assertThat(
+            with("\uFEFFBag Attributes\r\n" + PemCodec.of(tlsCredentials).replace("\n", "\r\n"))
+                .read())
+        .isEqualTo(tlsCredentials);
   }
 
   @Test
@@ -62,52 +64,65 @@ final class KeyFileTest {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
     store.setKeyEntry(
-        "any", key.secret(), "sesame".toCharArray(), new Certificate[] {key.certificate()});
+        "any",
+        tlsCredentials.privateKey(),
+        "sesame".toCharArray(),
+        new Certificate[] {tlsCredentials.certificate()});
     Path file = dir.resolve("key.p12");
     try (OutputStream out = Files.newOutputStream(file)) {
       store.store(out, "sesame".toCharArray());
     }
     Optional<Path> password = Optional.of(Files.writeString(dir.resolve("password"), "sesame\r\n"));
     Optional<Path> authorities =
-        Optional.of(Files.writeString(dir.resolve("ca.pem"), Pem.of(key.authorities())));
+        Optional.of(
+            Files.writeString(dir.resolve("ca.pem"), PemCodec.of(tlsCredentials.authorities())));
 
-    Key read = new KeyFile(file, authorities, password).read();
+    TlsCredentials read = new KeyFile(file, authorities, password).read();
 
     assertThat(read)
-        .isEqualTo(new Key(key.secret(), List.of(key.certificate()), key.authorities()));
+        .isEqualTo(
+            new TlsCredentials(
+                tlsCredentials.privateKey(),
+                List.of(tlsCredentials.certificate()),
+                tlsCredentials.authorities()));
     assertThatThrownBy(() -> new KeyFile(file).read()).hasMessageContaining("wrong password");
     assertThatThrownBy(() -> new KeyFile(file, Optional.empty(), password).read())
         .hasMessageContaining("lacks the certificate of its CA");
   }
 
   @Test
-  void saysWhatIsWrongWithOne() {
-    String other = Pem.of(new Key(keys.client("other").secret(), key.chain()));
+  void explainsInvalidKeyFiles() {
+    String other =
+        PemCodec.of(new TlsCredentials(keys.client("other").privateKey(), tlsCredentials.chain()));
 
     assertThatThrownBy(() -> new KeyFile(dir.resolve("none")).read())
         .hasMessageContaining("does not exist");
     assertThatThrownBy(() -> with("").read()).hasMessageContaining("neither PEM nor PKCS#12");
-    assertThatThrownBy(() -> with(Pem.of(key.chain())).read())
+    assertThatThrownBy(() -> with(PemCodec.of(tlsCredentials.chain())).read())
         .hasMessageContaining("no private key");
     assertThatThrownBy(() -> with(other).read())
         .hasMessageContaining("does not match the private key");
-    assertThatThrownBy(() -> with(Pem.of(key).replace("PRIVATE", "EC PRIVATE")).read())
+    assertThatThrownBy(
+            () -> with(PemCodec.of(tlsCredentials).replace("PRIVATE", "EC PRIVATE")).read())
         .hasMessageContaining("openssl pkey");
   }
 
   @Test
-  void aRenewedOneThatCouldNotBeStoredIsStoredLater() throws IOException {
-    Bearer bearer = key.bearer().orElseThrow();
-    Key due =
-        keys.authority().issue(bearer, Instant.now().minusSeconds(30), Duration.ofSeconds(60));
-    Key renewed =
-        keys.authority().issue(bearer, Instant.now().plusSeconds(3600), Duration.ofSeconds(30));
-    Security security = Security.of(Mode.TLS, due);
+  void retriesStoringARenewedKey() throws IOException {
+    CertificateSubject certificateSubject = tlsCredentials.subject().orElseThrow();
+    TlsCredentials due =
+        keys.authority()
+            .issue(certificateSubject, Instant.now().minusSeconds(30), Duration.ofSeconds(60));
+    TlsCredentials renewed =
+        keys.authority()
+            .issue(certificateSubject, Instant.now().plusSeconds(3600), Duration.ofSeconds(30));
+    TlsContext tlsContext = TlsContext.of(SecurityMode.TLS, due);
     KeyFile file = new KeyFile(dir.resolve("later/key.pem"));
-    Renewal renewal = Renewal.start(security, file, h -> Optional.of(renewed));
-    try (renewal) {
+    CertificateRenewer certificateRenewer =
+        CertificateRenewer.start(tlsContext, file, h -> Optional.of(renewed));
+    try (certificateRenewer) {
       Eventually.holds(
-          "it is used", Duration.ofMinutes(1), () -> security.key().equals(Optional.of(renewed)));
+          "it is used", Duration.ofMinutes(1), () -> tlsContext.key().equals(Optional.of(renewed)));
 
       Files.createDirectory(dir.resolve("later"));
 
@@ -116,8 +131,14 @@ final class KeyFileTest {
   }
 
   @Test
-  void isDueAfterAThirdOfItsTime() {
-    assertThat(Renewal.isDue(key.certificate(), Instant.now().plus(Duration.ofDays(29)))).isFalse();
-    assertThat(Renewal.isDue(key.certificate(), Instant.now().plus(Duration.ofDays(31)))).isTrue();
+  void renewalIsDueAfterAThirdOfTheLifetime() {
+    assertThat(
+            CertificateRenewer.isDue(
+                tlsCredentials.certificate(), Instant.now().plus(Duration.ofDays(29))))
+        .isFalse();
+    assertThat(
+            CertificateRenewer.isDue(
+                tlsCredentials.certificate(), Instant.now().plus(Duration.ofDays(31))))
+        .isTrue();
   }
 }

@@ -9,10 +9,10 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.troupe.actors.directory.StreamEndpoint;
-import io.troupe.actors.security.Mode;
+import io.troupe.actors.security.SecurityMode;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.testkit.Eventually;
-import io.troupe.testkit.Loggers;
+import io.troupe.testkit.LogbackLoggers;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -44,8 +44,8 @@ final class StreamsBehindNatTest {
 
   @ParameterizedTest
   @EnumSource(names = {"NONE", "TLS"})
-  void connectsWithoutWaitingForAeronsPeriodicHandshake(Mode mode) throws IOException {
-    StreamPair pair = pair(mode);
+  void connectsWithoutWaitingForAeronsPeriodicHandshake(SecurityMode mode) throws IOException {
+    StreamClientServerFixture pair = pair(mode);
     StreamEndpoint osd = behindNat(pair, type -> type != HDR_TYPE_RSP_SETUP, _ -> true);
 
     Eventually.holds("copied", LIMIT, () -> pair.writesAndReads(osd, 1));
@@ -53,7 +53,7 @@ final class StreamsBehindNatTest {
 
   @Test
   void repeatsALostSetupRequest() throws IOException {
-    StreamPair pair = pair(Mode.NONE);
+    StreamClientServerFixture pair = pair(SecurityMode.NONE);
     AtomicBoolean prompted = new AtomicBoolean();
     IntPredicate watching =
         type -> {
@@ -67,7 +67,7 @@ final class StreamsBehindNatTest {
 
   @Test
   void anOlderClientIsServedWithoutNat() {
-    StreamPair pair = pair(Mode.NONE);
+    StreamClientServerFixture pair = pair(SecurityMode.NONE);
 
     Eventually.holds("copied", LIMIT, () -> pair.writesAndReads(older(pair.endpoint()), 1));
   }
@@ -78,7 +78,8 @@ final class StreamsBehindNatTest {
 
   @Test
   void logsWhichFlowIsBlocked() throws IOException {
-    StreamPair pair = new StreamPair(Mode.NONE, Duration.ofSeconds(4));
+    StreamClientServerFixture pair =
+        new StreamClientServerFixture(SecurityMode.NONE, Duration.ofSeconds(4));
     open.add(pair);
     Eventually.holds("warmed up", LIMIT, () -> pair.writesAndReads(pair.endpoint(), 1));
     StreamEndpoint noRequests = behindNat(pair, _ -> false, _ -> true);
@@ -96,7 +97,7 @@ final class StreamsBehindNatTest {
 
   private List<ILoggingEvent> captureLog() {
     Logger logger =
-        Loggers.of(getClass())
+        LogbackLoggers.of(getClass())
             .getLoggerContext()
             .getLogger("io.troupe.actors.stream.UnreachableOsds");
     ListAppender<ILoggingEvent> appender = new ListAppender<>();
@@ -123,14 +124,15 @@ final class StreamsBehindNatTest {
     return found.getFirst();
   }
 
-  private StreamPair pair(Mode mode) {
-    StreamPair pair = new StreamPair(mode, LIMIT);
+  private StreamClientServerFixture pair(SecurityMode mode) {
+    StreamClientServerFixture pair = new StreamClientServerFixture(mode, LIMIT);
     open.add(pair);
     return pair;
   }
 
   /** The predicates choose the frame types that pass in each of the two flows. */
-  private StreamEndpoint behindNat(StreamPair pair, IntPredicate requests, IntPredicate replies)
+  private StreamEndpoint behindNat(
+      StreamClientServerFixture pair, IntPredicate requests, IntPredicate replies)
       throws IOException {
     StreamEndpoint osd = pair.endpoint();
     return new StreamEndpoint(

@@ -23,17 +23,17 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Requires(Prerequisite.SLAPD)
 final class LdapLoginTest {
-  private static final String WRONG = "wrong user name or password";
-  private static final String CANNOT = "cannot verify logins";
+  private static final String WRONG_CREDENTIALS = "wrong user name or password";
+  private static final String UNAVAILABLE = "cannot verify logins";
 
-  private final OtherAuthority authority = new OtherAuthority();
-  private Optional<Slapd> slapd = Optional.empty();
+  private final ExternalCaFixture authority = new ExternalCaFixture();
+  private Optional<OpenLdapServerFixture> slapd = Optional.empty();
   private String settings = "";
-  private String believing = "";
+  private String trustSetting = "";
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    slapd = Optional.of(new Slapd(dir, authority));
+    slapd = Optional.of(new OpenLdapServerFixture(dir, authority));
     settings =
         """
         authentication = ldap, mapping = ldap
@@ -42,42 +42,46 @@ final class LdapLoginTest {
         """
             .formatted(
                 slapd.get().plainPort, Files.writeString(dir.resolve("password"), "of the node\n"));
-    believing = "server-authorities = \"%s\"\n".formatted(authority.writeTo(dir.resolve("ca.pem")));
+    trustSetting =
+        "server-authorities = \"%s\"\n".formatted(authority.writeTo(dir.resolve("ca.pem")));
   }
 
   @AfterAll
-  void end() {
-    slapd.ifPresent(Slapd::close);
+  void tearDown() {
+    slapd.ifPresent(OpenLdapServerFixture::close);
   }
 
   @Test
-  void aPasswordGivesTheUsersNumbersWithoutTheGroupOfRoot() throws IOException {
-    try (TestOffice office = new TestOffice(settings)) {
-      assertThat(TestOffice.grant(office.byPassword("alice", "secret of alice")))
+  void loginMapsUserIdsWithoutTheRootGroup() throws IOException {
+    try (LoginServerFixture server = new LoginServerFixture(settings)) {
+      assertThat(LoginServerFixture.grant(server.byPassword("alice", "secret of alice")))
           .isEqualTo("rw users:500:2001/0:2001 groups:500:3000/500:50/0:3000 login");
     }
   }
 
   @Test
-  void aWrongPasswordAndAnUnknownUserReadTheSame() throws IOException {
-    try (TestOffice office = new TestOffice(settings)) {
-      assertThatThrownBy(() -> office.byPassword("alice", "secret of bob")).hasMessage(WRONG);
-      assertThatThrownBy(() -> office.byPassword("carol", "secret of carol")).hasMessage(WRONG);
-      assertThatThrownBy(() -> office.byPassword("alice", "")).hasMessage(WRONG);
+  void wrongPasswordAndUnknownUserGiveTheSameError() throws IOException {
+    try (LoginServerFixture server = new LoginServerFixture(settings)) {
+      assertThatThrownBy(() -> server.byPassword("alice", "secret of bob"))
+          .hasMessage(WRONG_CREDENTIALS);
+      assertThatThrownBy(() -> server.byPassword("carol", "secret of carol"))
+          .hasMessage(WRONG_CREDENTIALS);
+      assertThatThrownBy(() -> server.byPassword("alice", "")).hasMessage(WRONG_CREDENTIALS);
     }
   }
 
   @Test
-  void thePluginItselfTakesNoEmptyPasswordThoughTheServerWould() throws IOException {
-    Authentication.Check check = Plugins.open(TestOffice.config(settings)).checks().getFirst();
+  void pluginRejectsEmptyPasswordThatServerWouldAccept() throws IOException {
+    Authentication.Check check =
+        Plugins.open(LoginServerFixture.config(settings)).checks().getFirst();
 
     assertThat(check.of(new Proof.Password("alice", ""), Instant.now()))
         .isInstanceOf(Verdict.Refused.class);
   }
 
   @Test
-  void aNameIsNoFilterAndHasOneSpelling() throws IOException {
-    try (TestOffice office = new TestOffice(settings)) {
+  void userNameIsEscapedAndMatchedExactly() throws IOException {
+    try (LoginServerFixture server = new LoginServerFixture(settings)) {
       for (String name :
           List.of(
               "*",
@@ -89,62 +93,67 @@ final class LdapLoginTest {
               "alice ",
               "alice\0",
               "{0}")) {
-        assertThatThrownBy(() -> office.byPassword(name, "secret of alice")).hasMessage(WRONG);
+        assertThatThrownBy(() -> server.byPassword(name, "secret of alice"))
+            .hasMessage(WRONG_CREDENTIALS);
       }
-      assertThat(TestOffice.grant(office.byPassword("a*(b)\\", "secret of a*(b)\\")))
+      assertThat(LoginServerFixture.grant(server.byPassword("a*(b)\\", "secret of a*(b)\\")))
           .contains("users:500:2003");
     }
   }
 
   @Test
-  void refusesWhoHasNoAccountTwoOfThemOrThatOfRoot() throws IOException {
-    try (TestOffice office = new TestOffice(settings)) {
-      assertThatThrownBy(() -> office.byPassword("guest", "secret of guest"))
+  void refusesMissingAmbiguousAndRootAccounts() throws IOException {
+    try (LoginServerFixture server = new LoginServerFixture(settings)) {
+      assertThatThrownBy(() -> server.byPassword("guest", "secret of guest"))
           .hasMessage("guest has no account in this cluster");
-      assertThatThrownBy(() -> office.byPassword("twin", "secret of twin"))
-          .hasMessageContaining(CANNOT);
-      assertThatThrownBy(() -> office.byPassword("admin", "secret of admin"))
+      assertThatThrownBy(() -> server.byPassword("twin", "secret of twin"))
+          .hasMessageContaining(UNAVAILABLE);
+      assertThatThrownBy(() -> server.byPassword("admin", "secret of admin"))
           .hasMessage("admin has uid 0, but logins require at least uid 1000");
     }
   }
 
   @Test
-  void searchesAnonymouslyWhereItHasNoEntry() throws IOException {
-    try (TestOffice office =
-        new TestOffice(
+  void searchesAnonymouslyWithoutABindDn() throws IOException {
+    try (LoginServerFixture server =
+        new LoginServerFixture(
             settings + "ldap { search-as = \"\", base = \"ou=open,dc=example,dc=org\" }")) {
-      assertThat(TestOffice.name(office.byPassword("bob", "secret of bob"))).isEqualTo("user.bob");
+      assertThat(LoginServerFixture.name(server.byPassword("bob", "secret of bob")))
+          .isEqualTo("user.bob");
     }
   }
 
   @Test
-  void speaksTlsToTheServerThatItBelievesAlone() throws IOException {
+  void verifiesServerCertificateAndHostName() throws IOException {
     String url = "ldap.url = \"ldaps://%s:" + slapd.orElseThrow().tlsPort + "\"";
-    try (TestOffice right = new TestOffice(settings + believing + url.replace("%s", "127.0.0.1"));
-        TestOffice otherName =
-            new TestOffice(settings + believing + url.replace("%s", "localhost"));
-        TestOffice otherAuthority = new TestOffice(settings + url.replace("%s", "127.0.0.1"))) {
-      assertThat(TestOffice.name(right.byPassword("bob", "secret of bob"))).isEqualTo("user.bob");
+    try (LoginServerFixture right =
+            new LoginServerFixture(settings + trustSetting + url.replace("%s", "127.0.0.1"));
+        LoginServerFixture otherName =
+            new LoginServerFixture(settings + trustSetting + url.replace("%s", "localhost"));
+        LoginServerFixture otherAuthority =
+            new LoginServerFixture(settings + url.replace("%s", "127.0.0.1"))) {
+      assertThat(LoginServerFixture.name(right.byPassword("bob", "secret of bob")))
+          .isEqualTo("user.bob");
       assertThatThrownBy(() -> otherName.byPassword("bob", "secret of bob"))
-          .hasMessageContaining(CANNOT);
+          .hasMessageContaining(UNAVAILABLE);
       assertThatThrownBy(() -> otherAuthority.byPassword("bob", "secret of bob"))
-          .hasMessageContaining(CANNOT);
+          .hasMessageContaining(UNAVAILABLE);
     }
   }
 
   @Test
-  void givesUpOnAServerThatSaysNothing() throws IOException {
-    try (ServerSocket mute = Slapd.free();
-        TestOffice office =
-            new TestOffice(
+  void timesOutOnAnUnresponsiveServer() throws IOException {
+    try (ServerSocket mute = OpenLdapServerFixture.free();
+        LoginServerFixture server =
+            new LoginServerFixture(
                 settings + "ldap.url = \"ldap://127.0.0.1:%d\"".formatted(mute.getLocalPort()))) {
-      assertThatThrownBy(() -> office.byPassword("alice", "secret of alice"))
-          .hasMessageContaining(CANNOT);
+      assertThatThrownBy(() -> server.byPassword("alice", "secret of alice"))
+          .hasMessageContaining(UNAVAILABLE);
     }
   }
 
   private Plugins plugins(String more) throws IOException {
-    return Plugins.open(TestOffice.config(settings + more));
+    return Plugins.open(LoginServerFixture.config(settings + more));
   }
 
   private static Verdict authenticate(Plugins plugins, String user, Instant now)

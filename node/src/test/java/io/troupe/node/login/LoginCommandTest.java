@@ -7,16 +7,16 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
-import io.troupe.actors.security.Mode;
-import io.troupe.actors.security.Pem;
+import io.troupe.actors.security.PemCodec;
+import io.troupe.actors.security.SecurityMode;
+import io.troupe.actors.security.TlsCredentials;
 import io.troupe.node.cli.TroupeCommand;
-import io.troupe.node.config.Configuration;
-import io.troupe.node.keys.LoginDesk;
-import io.troupe.node.keys.LoginWord;
-import io.troupe.node.keys.TestKeys;
-import io.troupe.sharding.security.LocalNodes;
+import io.troupe.node.config.ConfigurationLoader;
+import io.troupe.node.keys.ClusterKeyFixture;
+import io.troupe.node.keys.LoginRequestHandler;
+import io.troupe.node.keys.LoginString;
+import io.troupe.sharding.security.LocalNodeKeyLocator;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -58,26 +58,26 @@ import org.slf4j.LoggerFactory;
 final class LoginCommandTest {
   private static final String SECRET = "pässword with blanks ";
 
-  private final List<Proof> shown = new CopyOnWriteArrayList<>();
-  private final TestOffice office =
-      new TestOffice(
+  private final List<Proof> presented = new CopyOnWriteArrayList<>();
+  private final LoginServerFixture server =
+      new LoginServerFixture(
           new Plugins(
               List.of((proof, now) -> check(proof)),
               user -> Optional.of(new UserIds(2001, 3001, List.of()))),
           "",
-          new TestKeys(),
+          new ClusterKeyFixture(),
           Duration.ZERO);
   @TempDir Path dir;
 
   LoginCommandTest() throws IOException {}
 
   @AfterEach
-  void end() {
-    office.close();
+  void tearDown() {
+    server.close();
   }
 
   private Verdict check(Proof proof) {
-    shown.add(proof);
+    presented.add(proof);
     return switch (proof) {
       case Proof.Password p when !p.password().equals(SECRET) -> new Verdict.Refused("not\nthat");
       case Proof.Token t when t.text().equals("breaks") ->
@@ -91,15 +91,15 @@ final class LoginCommandTest {
     InputStream in = System.in;
     PrintStream out = System.out;
     PrintStream err = System.err;
-    ByteArrayOutputStream said = new ByteArrayOutputStream();
-    try (PrintStream both = new PrintStream(said, true, StandardCharsets.UTF_8)) {
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    try (PrintStream both = new PrintStream(output, true, StandardCharsets.UTF_8)) {
       System.setIn(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
       System.setOut(both);
       System.setErr(both);
       int code =
           TroupeCommand.run(
               (words + " -Dtroupe.tls.local-nodes=" + dir.resolve("nodes")).split(" +", -1));
-      return code + " " + said.toString(StandardCharsets.UTF_8).strip();
+      return code + " " + output.toString(StandardCharsets.UTF_8).strip();
     } finally {
       System.setIn(in);
       System.setOut(out);
@@ -108,33 +108,33 @@ final class LoginCommandTest {
   }
 
   private String logIn(String input, String words) {
-    return run(input, "login " + office.word().encode() + " " + words);
+    return run(input, "login " + server.loginString().encode() + " " + words);
   }
 
   private Config config() {
-    return Configuration.load(
+    return ConfigurationLoader.load(
         Optional.empty(),
         Map.of("troupe.tls.local-nodes", dir.resolve("nodes").toString()),
         ConfigFactory.empty());
   }
 
   private Config found() {
-    return LocalNodes.complete(config(), List.of(TestOffice.NODE));
+    return LocalNodeKeyLocator.withLocalKey(config(), List.of(LoginServerFixture.NODE));
   }
 
   @Test
-  void laterVerbsFindTheKeyWhichTheNextLoginReplaces() throws IOException {
+  void subcommandsFindTheKeyAndNextLoginReplacesIt() throws IOException {
     assertThat(logIn(SECRET + "\r\nmore", "--user alice"))
         .startsWith("0 ")
         .contains("Logged in as user.alice until")
-        .endsWith("--node " + TestOffice.NODE);
-    Key first = LocalNodes.security(found()).key().orElseThrow();
+        .endsWith("--node " + LoginServerFixture.NODE);
+    TlsCredentials first = LocalNodeKeyLocator.security(found()).key().orElseThrow();
 
     assertThat(logIn(" some.token\n", "--token -")).startsWith("0 ");
 
-    assertThat(shown)
+    assertThat(presented)
         .containsExactly(new Proof.Password("alice", SECRET), new Proof.Token("some.token"));
-    assertThat(LocalNodes.security(found()).key().orElseThrow().certificate())
+    assertThat(LocalNodeKeyLocator.security(found()).key().orElseThrow().certificate())
         .isNotEqualTo(first.certificate());
     assertThat(Files.getPosixFilePermissions(KeyFile.of(found()).orElseThrow().path()))
         .isEqualTo(PosixFilePermissions.fromString("rw-------"));
@@ -142,8 +142,8 @@ final class LoginCommandTest {
 
   @Test
   void takesACertificateWithoutItsAuthority() throws Exception {
-    Key alice = new OtherAuthority().person("CN=alice");
-    Path file = Files.writeString(dir.resolve("alice.pem"), Pem.of(alice));
+    TlsCredentials alice = new ExternalCaFixture().person("CN=alice");
+    Path file = Files.writeString(dir.resolve("alice.pem"), PemCodec.of(alice));
 
     assertThat(logIn("", "--certificate %s --out %s".formatted(file, dir.resolve("key.pem"))))
         .startsWith("0 ")
@@ -151,17 +151,18 @@ final class LoginCommandTest {
     assertThat(logIn("", "--certificate %1$s --out %1$s".formatted(file)))
         .contains("is not one of your login keys");
 
-    assertThat(shown).containsExactly(new Proof.Certificate(alice.chain()));
+    assertThat(presented).containsExactly(new Proof.Certificate(alice.chain()));
     assertThat(KeyFile.of(found())).isEmpty();
   }
 
   @Test
-  void whoRunsTheNodeGoesOnFindingItsKey() throws IOException {
+  void loginDoesNotShadowALocalNodeKey() throws IOException {
     KeyFile ofNode = new KeyFile(dir.resolve("key.pem"));
-    ofNode.write(new TestKeys().client("other"));
+    ofNode.write(new ClusterKeyFixture().client("other"));
     Files.createDirectory(dir.resolve("nodes"));
     Files.writeString(
-        LocalNodes.file(config(), TestOffice.NODE), LocalNodes.text(Mode.TLS, ofNode, ""));
+        LocalNodeKeyLocator.file(config(), LoginServerFixture.NODE),
+        LocalNodeKeyLocator.text(SecurityMode.TLS, ofNode, ""));
 
     assertThat(logIn("t", "--token -")).startsWith("0 ").contains(" --key ");
 
@@ -169,18 +170,19 @@ final class LoginCommandTest {
   }
 
   @Test
-  void tellsNoProofToAnotherCluster() {
-    LoginWord other = new LoginWord(TestOffice.NODE, office.word().port(), "0".repeat(64));
+  void sendsNoCredentialToAnotherCluster() {
+    LoginString other =
+        new LoginString(LoginServerFixture.NODE, server.loginString().port(), "0".repeat(64));
 
     assertThat(run("t", "login --token - " + other.encode()))
         .startsWith("1 ")
         .endsWith("belongs to another cluster");
-    assertThat(shown).isEmpty();
+    assertThat(presented).isEmpty();
   }
 
   @Test
-  void eachFailureIsALineOnBothSidesWithoutASecret() {
-    Logger logger = (Logger) LoggerFactory.getLogger(LoginDesk.class);
+  void failuresAreReportedOnBothSidesWithoutSecrets() {
+    Logger logger = (Logger) LoggerFactory.getLogger(LoginRequestHandler.class);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.addAppender(log);
@@ -207,18 +209,18 @@ final class LoginCommandTest {
   }
 
   @Test
-  void saysWhatIsWrongBeforeItCalls() {
+  void validatesInputBeforeConnecting() {
     assertThat(logIn("\n", "--user alice")).isEqualTo("1 troupe: the password is empty");
     assertThat(logIn("x".repeat(30_000), "--token -"))
         .isEqualTo("1 troupe: a token can have at most 20000 bytes");
     assertThat(logIn("", "--token the.token.itself")).startsWith("1 ").doesNotContain("itself");
     assertThat(logIn("", "--token - --user alice")).startsWith("2 ").hasLineCount(1);
     assertThat(logIn("", "--certificate " + dir.resolve("none"))).endsWith("none does not exist");
-    assertThat(run("", "login " + office.word().encode().substring(0, 60)))
+    assertThat(run("", "login " + server.loginString().encode().substring(0, 60)))
         .contains("incomplete login string");
     assertThat(run("", "invite")).startsWith("2 troupe: specify either --roles or --users");
     assertThat(run("", "invite --users --minutes 5")).startsWith("2 ");
-    assertThat(shown).isEmpty();
+    assertThat(presented).isEmpty();
   }
 
   private void logsInOnlyWithThePassword(Path file) throws IOException {
@@ -233,39 +235,41 @@ final class LoginCommandTest {
 
   @Test
   void takesPkcs12WithoutItsAuthority() throws Exception {
-    Key alice = new OtherAuthority().person("CN=alice");
+    TlsCredentials alice = new ExternalCaFixture().person("CN=alice");
     char[] password = "secret".toCharArray();
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
-    store.setKeyEntry("alice", alice.secret(), password, new Certificate[] {alice.certificate()});
+    store.setKeyEntry(
+        "alice", alice.privateKey(), password, new Certificate[] {alice.certificate()});
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     store.store(bytes, password);
 
     logsInOnlyWithThePassword(Files.write(dir.resolve("alice.p12"), bytes.toByteArray()));
   }
 
-  private Path writePem(Key key, PemObjectGenerator privateKey) throws IOException {
+  private Path writePem(TlsCredentials tlsCredentials, PemObjectGenerator privateKey)
+      throws IOException {
     StringWriter text = new StringWriter();
     try (PemWriter writer = new PemWriter(text)) {
       writer.writeObject(privateKey);
     }
-    return Files.writeString(dir.resolve("alice.pem"), Pem.of(key.chain()) + text);
+    return Files.writeString(dir.resolve("alice.pem"), PemCodec.of(tlsCredentials.chain()) + text);
   }
 
   @Test
   void takesEncryptedAndTraditionalPem() throws Exception {
-    Key rsa = new OtherAuthority().server();
+    TlsCredentials rsa = new ExternalCaFixture().server();
     char[] password = "secret".toCharArray();
     BouncyCastleProvider provider = new BouncyCastleProvider();
 
     for (var cipher : List.of(PKCS8Generator.AES_256_CBC, PKCS8Generator.DES3_CBC)) {
       var builder = new JceOpenSSLPKCS8EncryptorBuilder(cipher).setProvider(provider);
-      var pkcs8 = new JcaPKCS8Generator(rsa.secret(), builder.setPassword(password).build());
+      var pkcs8 = new JcaPKCS8Generator(rsa.privateKey(), builder.setPassword(password).build());
       logsInOnlyWithThePassword(writePem(rsa, pkcs8));
     }
     var encryptor = new JcePEMEncryptorBuilder("AES-256-CBC").setProvider(provider).build(password);
-    logsInOnlyWithThePassword(writePem(rsa, new JcaMiscPEMGenerator(rsa.secret(), encryptor)));
-    Path plain = writePem(rsa, new JcaMiscPEMGenerator(rsa.secret()));
+    logsInOnlyWithThePassword(writePem(rsa, new JcaMiscPEMGenerator(rsa.privateKey(), encryptor)));
+    Path plain = writePem(rsa, new JcaMiscPEMGenerator(rsa.privateKey()));
     assertThat(logIn("", "--certificate " + plain)).startsWith("0 ");
   }
 }

@@ -7,12 +7,12 @@ import io.troupe.actors.access.Grant;
 import io.troupe.actors.access.IdMap;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.security.Bearer;
-import io.troupe.actors.security.Key;
-import io.troupe.node.keys.Clerk;
-import io.troupe.node.keys.LoginDesk;
-import io.troupe.node.keys.TestKeys;
-import io.troupe.sharding.security.OfficeWords;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.security.TlsCredentials;
+import io.troupe.node.keys.CaRequestHandler;
+import io.troupe.node.keys.ClusterKeyFixture;
+import io.troupe.node.keys.LoginRequestHandler;
+import io.troupe.sharding.security.CaMessageCodec;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,9 +29,10 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 final class LoginKeysTest {
   private static final String RIGHT = "right";
-  private static final String PUBLIC = OfficeWords.of(Key.pair().getPublic());
+  private static final String PUBLIC =
+      CaMessageCodec.encodePublicKey(TlsCredentials.generateKeyPair().getPublic());
 
-  private final TestKeys keys = new TestKeys();
+  private final ClusterKeyFixture keys = new ClusterKeyFixture();
   private volatile UserIds ids = new UserIds(2001, 3001, List.of(70, 3001, 0, 60));
 
   private static Verdict check(Proof proof, Instant now) {
@@ -43,56 +44,64 @@ final class LoginKeysTest {
         : new Verdict.Refused("no");
   }
 
-  private TestOffice open(String settings) throws IOException {
+  private LoginServerFixture open(String settings) throws IOException {
     return open(settings, Duration.ZERO, List.of(LoginKeysTest::check));
   }
 
-  private TestOffice open(String settings, Duration wrongTakes, List<Authentication.Check> checks)
+  private LoginServerFixture open(
+      String settings, Duration wrongPasswordDelay, List<Authentication.Check> checks)
       throws IOException {
-    return new TestOffice(
-        new Plugins(checks, user -> Optional.of(ids)), settings, keys, wrongTakes);
+    return new LoginServerFixture(
+        new Plugins(checks, user -> Optional.of(ids)), settings, keys, wrongPasswordDelay);
   }
 
-  private static String id(Key key) {
-    return key.bearer().orElseThrow().id();
+  private static String id(TlsCredentials tlsCredentials) {
+    return tlsCredentials.subject().orElseThrow().id();
   }
 
   @Test
-  void aKeyMapsThePersonAndRootOfTheMachineToTheUserForTwelveHours() throws IOException {
-    try (TestOffice office = open("")) {
-      Key key = office.byPassword("alice", RIGHT);
+  void keyMapsLocalUserAndRootToTheAccountForTwelveHours() throws IOException {
+    try (LoginServerFixture server = open("")) {
+      TlsCredentials tlsCredentials = server.byPassword("alice", RIGHT);
 
-      assertThat(TestOffice.grant(key))
+      assertThat(LoginServerFixture.grant(tlsCredentials))
           .isEqualTo("rw users:500:2001/0:2001 groups:500:3001/500:60/500:70/0:3001 login");
-      assertThat(key.certificate().getNotAfter().toInstant())
+      assertThat(tlsCredentials.certificate().getNotAfter().toInstant())
           .isBetween(Instant.now().plusSeconds(11 * 3600), Instant.now().plusSeconds(12 * 3600));
       assertThat(
-              TestOffice.grant(
-                  office.logIn(0, Optional.empty(), LoginDesk.PASSWORD, "alice", RIGHT)))
+              LoginServerFixture.grant(
+                  server.logIn(0, Optional.empty(), LoginRequestHandler.PASSWORD, "alice", RIGHT)))
           .isEqualTo("rw users:0:2001 groups:0:3001/0:60/0:70 login");
     }
   }
 
   @Test
-  void ofTooManyGroupsTheHighestAreLeftOutAndTheKeyFitsAHandshake() throws IOException {
+  void dropsHighestExcessGroupsAndKeyFitsAHandshake() throws IOException {
     ids = new UserIds(2001, -2, IntStream.range(-302, -2).boxed().toList());
-    try (TestOffice office = open("")) {
-      Key key =
-          office.logIn(Integer.MAX_VALUE, Optional.empty(), LoginDesk.PASSWORD, "alice", RIGHT);
+    try (LoginServerFixture server = open("")) {
+      TlsCredentials tlsCredentials =
+          server.logIn(
+              Integer.MAX_VALUE, Optional.empty(), LoginRequestHandler.PASSWORD, "alice", RIGHT);
 
-      IdMap gids = key.bearer().flatMap(Bearer::grant).flatMap(Grant::users).orElseThrow().gids();
+      IdMap gids =
+          tlsCredentials
+              .subject()
+              .flatMap(CertificateSubject::grant)
+              .flatMap(Grant::users)
+              .orElseThrow()
+              .gids();
       assertThat(List.of(-2, -302, -49)).allMatch(gids::reaches);
       assertThat(gids.reaches(-48)).isFalse();
-      assertThatThrownBy(() -> office.askClerk(key, Clerk.LIST))
+      assertThatThrownBy(() -> server.sendCaRequest(tlsCredentials, CaRequestHandler.LIST))
           .hasMessageContaining("requires the key of a node");
       assertThat(
-              office.askDesk(
+              server.sendLoginRequest(
                   Optional.empty(),
-                  LoginDesk.LOGIN,
+                  LoginRequestHandler.LOGIN,
                   PUBLIC,
                   "1",
                   "1",
-                  LoginDesk.PASSWORD,
+                  LoginRequestHandler.PASSWORD,
                   "alice",
                   RIGHT))
           .endsWith("46");
@@ -100,25 +109,26 @@ final class LoginKeysTest {
   }
 
   @Test
-  void nobodyBecomesRootOrAUserOfTheSystem() throws IOException {
-    try (TestOffice office = open("lowest-uid = 500")) {
+  void refusesRootAndSystemAccounts() throws IOException {
+    try (LoginServerFixture server = open("lowest-uid = 500")) {
       for (int[] barred :
           new int[][] {{0, 100}, {499, 100}, {65_534, 100}, {-1, 100}, {500, 0}, {500, -1}}) {
         ids = new UserIds(barred[0], barred[1], List.of());
-        assertThatThrownBy(() -> office.byPassword("alice", RIGHT))
+        assertThatThrownBy(() -> server.byPassword("alice", RIGHT))
             .hasMessageMatching("alice has (the )?(uid|primary group) .*");
       }
       ids = new UserIds(500, 100, List.of());
-      assertThat(TestOffice.grant(office.byPassword("alice", RIGHT))).contains("users:500/0:500");
+      assertThat(LoginServerFixture.grant(server.byPassword("alice", RIGHT)))
+          .contains("users:500/0:500");
     }
   }
 
   @Test
-  void aSettingKeepsKeysToOneVolume() throws IOException {
-    try (TestOffice home = open("volume = home");
-        TestOffice none = open("volume = gone")) {
-      assertThat(TestOffice.grant(home.byPassword("alice", RIGHT)))
-          .startsWith("rw volume:" + TestOffice.HOME + ":" + FileId.ROOT_INODE + ":home ");
+  void settingRestrictsKeysToOneVolume() throws IOException {
+    try (LoginServerFixture home = open("volume = home");
+        LoginServerFixture none = open("volume = gone")) {
+      assertThat(LoginServerFixture.grant(home.byPassword("alice", RIGHT)))
+          .startsWith("rw volume:" + LoginServerFixture.HOME + ":" + FileId.ROOT_INODE + ":home ");
       assertThatThrownBy(() -> none.byPassword("alice", RIGHT))
           .hasMessageContaining("gone, which does not exist");
     }
@@ -126,42 +136,43 @@ final class LoginKeysTest {
 
   @Test
   void aKeyIsNotRenewed() throws IOException {
-    try (TestOffice office = open("")) {
-      Key key = office.byPassword("alice", RIGHT);
+    try (LoginServerFixture server = open("")) {
+      TlsCredentials tlsCredentials = server.byPassword("alice", RIGHT);
 
-      assertThatThrownBy(() -> office.askClerk(key, OfficeWords.RENEW, PUBLIC))
+      assertThatThrownBy(() -> server.sendCaRequest(tlsCredentials, CaMessageCodec.RENEW, PUBLIC))
           .hasMessageContaining("cannot be renewed");
     }
   }
 
   @Test
-  void aUserIsNotedOnceAndAWithdrawalMeetsAllKeysUpToThenAtAllOffices() throws IOException {
-    try (TestOffice office = open("");
-        TestOffice other = open("")) {
-      Key first = office.byPassword("alice", RIGHT);
-      Key second = office.logIn(777, Optional.empty(), LoginDesk.PASSWORD, "alice", RIGHT);
-      Key elsewhere = other.byPassword("alice", RIGHT);
-      assertThat(office.ledger.lines()).hasSize(1);
-      Key bob = office.byPassword("bob", RIGHT);
+  void userIsRecordedOnceAndRevocationCoversAllEarlierKeys() throws IOException {
+    try (LoginServerFixture server = open("");
+        LoginServerFixture other = open("")) {
+      TlsCredentials first = server.byPassword("alice", RIGHT);
+      TlsCredentials second =
+          server.logIn(777, Optional.empty(), LoginRequestHandler.PASSWORD, "alice", RIGHT);
+      TlsCredentials elsewhere = other.byPassword("alice", RIGHT);
+      assertThat(server.issuedKeyRegistry.lines()).hasSize(1);
+      TlsCredentials bob = server.byPassword("bob", RIGHT);
 
-      office.asOperator(Clerk.WITHDRAW, "user.alice");
-      Key later = office.byPassword("alice", RIGHT);
+      server.asOperator(CaRequestHandler.REVOKE, "user.alice");
+      TlsCredentials later = server.byPassword("alice", RIGHT);
 
-      for (Key out : List.of(first, second, elsewhere)) {
-        assertThatThrownBy(() -> office.askClerk(out, Clerk.LIST))
+      for (TlsCredentials out : List.of(first, second, elsewhere)) {
+        assertThatThrownBy(() -> server.sendCaRequest(out, CaRequestHandler.LIST))
             .hasMessageContaining("no reply from the certificate authority");
       }
-      for (Key in : List.of(bob, later)) {
-        assertThatThrownBy(() -> office.askClerk(in, Clerk.LIST))
+      for (TlsCredentials in : List.of(bob, later)) {
+        assertThatThrownBy(() -> server.sendCaRequest(in, CaRequestHandler.LIST))
             .hasMessageContaining("requires the key of a node");
       }
-      assertThat(id(office.byPassword("alice", RIGHT))).isEqualTo(id(later));
-      assertThat(office.ledger.lines()).hasSize(4);
+      assertThat(id(server.byPassword("alice", RIGHT))).isEqualTo(id(later));
+      assertThat(server.issuedKeyRegistry.lines()).hasSize(4);
     }
   }
 
   @Test
-  void noTwoUsersNorAMachineHaveOneName() throws IOException {
+  void keyNamesOfUsersAndMachinesNeverCollide() throws IOException {
     List<String> users =
         List.of(
             "a_b",
@@ -173,59 +184,61 @@ final class LoginKeysTest {
             "x".repeat(59),
             "x".repeat(60),
             "x".repeat(256));
-    try (TestOffice office = open("")) {
+    try (LoginServerFixture server = open("")) {
       Set<String> names = new HashSet<>();
       for (String user : users) {
-        names.add(TestOffice.name(office.byPassword(user, RIGHT)));
+        names.add(LoginServerFixture.name(server.byPassword(user, RIGHT)));
       }
-      office.ledger.issued(Bearer.fresh("user.old", Set.of()));
+      server.issuedKeyRegistry.recordIssued(CertificateSubject.withNewId("user.old", Set.of()));
 
       assertThat(names).hasSameSizeAs(users).contains("user.a_b");
-      assertThatThrownBy(() -> office.asOperator(Clerk.CREATE, "user.carol", PUBLIC))
+      assertThatThrownBy(() -> server.asOperator(CaRequestHandler.CREATE, "user.carol", PUBLIC))
           .hasMessageContaining("reserved for logins");
-      assertThatThrownBy(() -> office.byPassword("old", RIGHT))
+      assertThatThrownBy(() -> server.byPassword("old", RIGHT))
           .hasMessageContaining("a client machine has a key named user.old");
     }
   }
 
   @Test
-  void issuesNoKeyThatNodesWouldTrustInAllOrThatItCannotNote() throws IOException {
-    try (TestOffice office = open("")) {
-      office.protocol = Protocol.GRANTS - 1;
-      assertThatThrownBy(() -> office.byPassword("alice", RIGHT))
+  void issuesNoKeyWithOldNodesOrAFullDisk() throws IOException {
+    try (LoginServerFixture server = open("")) {
+      server.protocol = Protocol.GRANTS - 1;
+      assertThatThrownBy(() -> server.byPassword("alice", RIGHT))
           .hasMessageContaining("earlier version");
 
-      office.protocol = Protocol.GRANTS;
-      office.isDiskFull = true;
-      assertThatThrownBy(() -> office.byPassword("alice", RIGHT))
+      server.protocol = Protocol.GRANTS;
+      server.isDiskFull = true;
+      assertThatThrownBy(() -> server.byPassword("alice", RIGHT))
           .hasMessageContaining("cannot record the key");
     }
   }
 
   @Test
-  void afterTenFailuresThereIsOneTryInTenSecondsWhateverSucceedsBetween() throws IOException {
-    try (TestOffice office = open("")) {
+  void rateLimitsAfterTenFailuresDespiteSuccessfulLogins() throws IOException {
+    try (LoginServerFixture server = open("")) {
       for (int i = 0; i < 10; i++) {
-        office.byPassword("bob", RIGHT);
-        assertThatThrownBy(() -> office.byPassword("alice", "guess"))
+        server.byPassword("bob", RIGHT);
+        assertThatThrownBy(() -> server.byPassword("alice", "guess"))
             .hasMessageContaining("wrong user name or password");
       }
 
-      assertThatThrownBy(() -> office.byPassword("alice", RIGHT))
+      assertThatThrownBy(() -> server.byPassword("alice", RIGHT))
           .hasMessageEndingWith("try again in 10 s");
-      assertThatThrownBy(() -> office.byPassword("carol", "guess"))
+      assertThatThrownBy(() -> server.byPassword("carol", "guess"))
           .hasMessageEndingWith("try again in 10 s");
-      office.pass(Duration.ofSeconds(10));
-      assertThat(TestOffice.name(office.byPassword("alice", RIGHT))).isEqualTo("user.alice");
+      server.advanceClock(Duration.ofSeconds(10));
+      assertThat(LoginServerFixture.name(server.byPassword("alice", RIGHT)))
+          .isEqualTo("user.alice");
     }
   }
 
   @Test
-  void aWrongPasswordIsNotToldAtOnce() throws IOException {
-    try (TestOffice office = open("", Duration.ofMillis(300), List.of(LoginKeysTest::check))) {
+  void wrongPasswordReplyIsDelayed() throws IOException {
+    try (LoginServerFixture server =
+        open("", Duration.ofMillis(300), List.of(LoginKeysTest::check))) {
       long begun = System.nanoTime();
 
-      assertThatThrownBy(() -> office.byPassword("alice", "guess"))
+      assertThatThrownBy(() -> server.byPassword("alice", "guess"))
           .hasMessageContaining("wrong user name or password");
 
       assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofMillis(300));
@@ -233,21 +246,23 @@ final class LoginKeysTest {
   }
 
   @Test
-  void aPluginThatFailsLeavesItToTheNext() throws IOException {
+  void failingPluginFallsThroughToTheNext() throws IOException {
     Authentication.Check broken =
         (proof, now) -> {
           throw new IllegalStateException();
         };
-    try (TestOffice office = open("", Duration.ZERO, List.of(broken, LoginKeysTest::check))) {
-      assertThat(TestOffice.name(office.byPassword("alice", RIGHT))).isEqualTo("user.alice");
-      assertThatThrownBy(() -> office.byPassword("alice", "guess"))
+    try (LoginServerFixture server =
+        open("", Duration.ZERO, List.of(broken, LoginKeysTest::check))) {
+      assertThat(LoginServerFixture.name(server.byPassword("alice", RIGHT)))
+          .isEqualTo("user.alice");
+      assertThatThrownBy(() -> server.byPassword("alice", "guess"))
           .hasMessageContaining("cannot verify logins");
     }
   }
 
   @Test
-  void refusesWhatIsNoLogin() throws IOException {
-    try (TestOffice office = open("")) {
+  void refusesMalformedRequests() throws IOException {
+    try (LoginServerFixture server = open("")) {
       for (String words :
           List.of(
               "login",
@@ -260,10 +275,10 @@ final class LoginKeysTest {
             Stream.of(words.split(" ", -1))
                 .map(w -> w.equals("K") ? PUBLIC : w)
                 .toArray(String[]::new);
-        assertThatThrownBy(() -> office.askDesk(Optional.empty(), said))
+        assertThatThrownBy(() -> server.sendLoginRequest(Optional.empty(), said))
             .hasMessageContaining("only accepts logins");
       }
-      assertThatThrownBy(() -> office.byToken("t"))
+      assertThatThrownBy(() -> server.byToken("t"))
           .hasMessage("this cluster does not accept a token for logins");
     }
   }

@@ -1,7 +1,7 @@
 package io.troupe.node.login;
 
-import static io.troupe.node.login.TestProvider.in;
-import static io.troupe.node.login.TestProvider.sign;
+import static io.troupe.node.login.FakeOpenIdProvider.in;
+import static io.troupe.node.login.FakeOpenIdProvider.sign;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,17 +26,18 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 final class OpenIdLoginTest {
-  private static final String CANNOT = "cannot verify logins";
+  private static final String UNAVAILABLE = "cannot verify logins";
   private static final Duration PAUSE = Duration.ofSeconds(10);
 
-  private final TestProvider provider = new TestProvider();
-  private final TestOffice office = TestOffice.forAnybody(provider.settings());
+  private final FakeOpenIdProvider provider = new FakeOpenIdProvider();
+  private final LoginServerFixture server =
+      LoginServerFixture.withFixedUserIds(provider.settings());
 
   OpenIdLoginTest() throws Exception {}
 
   @AfterEach
-  void end() {
-    office.close();
+  void tearDown() {
+    server.close();
     provider.close();
   }
 
@@ -44,84 +45,87 @@ final class OpenIdLoginTest {
     return provider.claims("alice");
   }
 
-  private void refuses(String token, String why) {
-    assertThatThrownBy(() -> office.byToken(token)).hasMessageContaining(why);
+  private void assertRefused(String token, String why) {
+    assertThatThrownBy(() -> server.byToken(token)).hasMessageContaining(why);
   }
 
   @Test
-  void takesTokensWithEcdsaAndRsa() throws Exception {
+  void acceptsEcdsaAndRsaTokens() throws Exception {
     RSAKey rsa = new RSAKeyGenerator(2048).generate();
     provider.published = List.of(provider.key, rsa);
     JWSHeader.Builder access =
         new JWSHeader.Builder(JWSAlgorithm.RS256).type(new JOSEObjectType("at+jwt"));
 
-    assertThat(TestOffice.name(office.byToken(provider.token("alice")))).isEqualTo("user.alice");
-    assertThat(TestOffice.name(office.byToken(sign(alice(), access, new RSASSASigner(rsa)))))
+    assertThat(LoginServerFixture.name(server.byToken(provider.token("alice"))))
+        .isEqualTo("user.alice");
+    assertThat(
+            LoginServerFixture.name(server.byToken(sign(alice(), access, new RSASSASigner(rsa)))))
         .isEqualTo("user.alice");
     assertThat(provider.fetches).hasValue(1);
   }
 
   @Test
-  void refusesClaimsThatDoNotFit() throws Exception {
-    refuses(sign(alice().expirationTime(in(-120)), provider.key), "expired at");
-    refuses(sign(alice().expirationTime(null), provider.key), "has no expiration time");
-    refuses(sign(alice().notBeforeTime(in(600)), provider.key), "is not valid before");
-    refuses(
+  void refusesInvalidClaims() throws Exception {
+    assertRefused(sign(alice().expirationTime(in(-120)), provider.key), "expired at");
+    assertRefused(sign(alice().expirationTime(null), provider.key), "has no expiration time");
+    assertRefused(sign(alice().notBeforeTime(in(600)), provider.key), "is not valid before");
+    assertRefused(
         sign(alice().issuer(provider.issuer + "2"), provider.key),
         "was not issued by " + provider.issuer);
-    refuses(sign(alice().audience("other"), provider.key), "is not for the audience troupe");
-    refuses(sign(alice().audience(List.of()), provider.key), "is not for the audience troupe");
-    refuses(sign(alice().subject(null), provider.key), "has no claim sub");
-    refuses(provider.token("alice\nevent=forged"), "does not contain a valid user name");
+    assertRefused(sign(alice().audience("other"), provider.key), "is not for the audience troupe");
+    assertRefused(
+        sign(alice().audience(List.of()), provider.key), "is not for the audience troupe");
+    assertRefused(sign(alice().subject(null), provider.key), "has no claim sub");
+    assertRefused(provider.token("alice\nevent=forged"), "does not contain a valid user name");
   }
 
   @Test
-  void refusesWhatTheProviderHasNotSignedForThis() throws Exception {
-    ECKey own = TestProvider.newKey("first");
+  void refusesInvalidSignaturesAndTokenTypes() throws Exception {
+    ECKey own = FakeOpenIdProvider.newKey("first");
     String[] parts = provider.token("alice").split("\\.", -1);
     JWSHeader.Builder logout =
         new JWSHeader.Builder(JWSAlgorithm.ES256).type(new JOSEObjectType("logout+jwt"));
 
-    refuses(new PlainJWT(alice().build()).serialize(), "is not a signed JWT");
-    refuses("", "is not a signed JWT");
-    refuses("bnVsbA.bnVsbA.bnVsbA", "is not a signed JWT");
-    refuses(
+    assertRefused(new PlainJWT(alice().build()).serialize(), "is not a signed JWT");
+    assertRefused("", "is not a signed JWT");
+    assertRefused("bnVsbA.bnVsbA.bnVsbA", "is not a signed JWT");
+    assertRefused(
         sign(
             alice(),
             new JWSHeader.Builder(JWSAlgorithm.HS256),
             new MACSigner(provider.key.toPublicKey().getEncoded())),
         "not signed with RSA or ECDSA");
-    refuses(sign(alice(), own), "is not signed by a key of");
-    refuses(
+    assertRefused(sign(alice(), own), "is not signed by a key of");
+    assertRefused(
         sign(
             alice(),
             new JWSHeader.Builder(JWSAlgorithm.ES256).jwk(own.toPublicJWK()),
             new ECDSASigner(own)),
         "is not signed by a key of");
-    refuses(
+    assertRefused(
         parts[0] + "." + provider.token("bob").split("\\.", -1)[1] + "." + parts[2],
         "is not signed by a key of");
-    refuses(sign(alice(), logout, new ECDSASigner(provider.key)), "neither an ID token nor");
+    assertRefused(sign(alice(), logout, new ECDSASigner(provider.key)), "neither an ID token nor");
   }
 
   @Test
-  void followsTheProviderToNewKeysWithoutAskingForEachToken() throws Exception {
-    ECKey next = TestProvider.newKey("next");
-    office.byToken(provider.token("alice"));
+  void followsKeyRotationWithoutFetchingPerToken() throws Exception {
+    ECKey next = FakeOpenIdProvider.newKey("next");
+    server.byToken(provider.token("alice"));
 
     provider.published = List.of(provider.key, next);
-    refuses(sign(alice(), next), "is not signed by a key of");
+    assertRefused(sign(alice(), next), "is not signed by a key of");
     assertThat(provider.fetches).hasValue(1);
-    office.pass(PAUSE);
-    office.byToken(sign(alice(), next));
+    server.advanceClock(PAUSE);
+    server.byToken(sign(alice(), next));
 
     provider.published = List.of(next);
-    office.pass(Duration.ofMinutes(5));
-    refuses(provider.token("alice"), "is not signed by a key of");
+    server.advanceClock(Duration.ofMinutes(5));
+    assertRefused(provider.token("alice"), "is not signed by a key of");
   }
 
   @Test
-  void believesNoDiscoveryThatIsWrongAndRecovers() throws Exception {
+  void rejectsInvalidDiscoveryDocumentsAndRecovers() throws Exception {
     String right = provider.discovery;
     for (String wrong :
         List.of(
@@ -132,49 +136,56 @@ final class OpenIdLoginTest {
             right.replace("/keys", "/none"),
             right + " ".repeat(1 << 20))) {
       provider.discovery = wrong;
-      refuses(provider.token("alice"), CANNOT);
-      office.pass(PAUSE);
+      assertRefused(provider.token("alice"), UNAVAILABLE);
+      server.advanceClock(PAUSE);
     }
 
     provider.discovery = right;
-    assertThat(TestOffice.name(office.byToken(provider.token("alice")))).isEqualTo("user.alice");
+    assertThat(LoginServerFixture.name(server.byToken(provider.token("alice"))))
+        .isEqualTo("user.alice");
   }
 
   @Test
   void anEmailAddressHasToBeVerified() throws Exception {
     JWTClaimsSet.Builder claims = alice().claim("email", "alice@example.org");
-    try (TestOffice byMail = TestOffice.forAnybody(provider.settings() + "openid.claim = email")) {
+    try (LoginServerFixture byMail =
+        LoginServerFixture.withFixedUserIds(provider.settings() + "openid.claim = email")) {
       assertThatThrownBy(() -> byMail.byToken(sign(claims, provider.key)))
           .hasMessageContaining("has not verified");
       assertThat(
-              TestOffice.name(
+              LoginServerFixture.name(
                   byMail.byToken(sign(claims.claim("email_verified", true), provider.key))))
           .startsWith("user..alice_example.org.");
     }
   }
 
   @Test
-  void speaksTlsToTheProviderThatItBelievesAlone(@TempDir Path dir) throws Exception {
-    OtherAuthority authority = new OtherAuthority();
-    String believing =
+  void requiresTrustedTlsToTheProvider(@TempDir Path dir) throws Exception {
+    ExternalCaFixture authority = new ExternalCaFixture();
+    String trustSetting =
         "server-authorities = \"%s\"".formatted(authority.writeTo(dir.resolve("ca.pem")));
-    try (TestProvider secure = TestProvider.withTls(authority.server());
-        TestOffice right = TestOffice.forAnybody(secure.settings() + believing);
-        TestOffice other = TestOffice.forAnybody(secure.settings())) {
-      assertThat(TestOffice.name(right.byToken(secure.token("alice")))).isEqualTo("user.alice");
-      assertThatThrownBy(() -> other.byToken(secure.token("alice"))).hasMessageContaining(CANNOT);
+    try (FakeOpenIdProvider secure = FakeOpenIdProvider.withTls(authority.server());
+        LoginServerFixture right =
+            LoginServerFixture.withFixedUserIds(secure.settings() + trustSetting);
+        LoginServerFixture other = LoginServerFixture.withFixedUserIds(secure.settings())) {
+      assertThat(LoginServerFixture.name(right.byToken(secure.token("alice"))))
+          .isEqualTo("user.alice");
+      assertThatThrownBy(() -> other.byToken(secure.token("alice")))
+          .hasMessageContaining(UNAVAILABLE);
 
       secure.discovery =
           secure.discovery.replace(secure.issuer + "/keys", provider.issuer + "/keys");
-      right.pass(Duration.ofMinutes(5));
-      assertThatThrownBy(() -> right.byToken(secure.token("alice"))).hasMessageContaining(CANNOT);
+      right.advanceClock(Duration.ofMinutes(5));
+      assertThatThrownBy(() -> right.byToken(secure.token("alice")))
+          .hasMessageContaining(UNAVAILABLE);
     }
   }
 
   @Test
   void removesTheDomainAndRefusesAllOthers() throws Exception {
-    try (TestOffice ours = TestOffice.forAnybody(provider.settings() + "domain = uni.example")) {
-      assertThat(TestOffice.name(ours.byToken(provider.token("alice@Uni.Example"))))
+    try (LoginServerFixture ours =
+        LoginServerFixture.withFixedUserIds(provider.settings() + "domain = uni.example")) {
+      assertThat(LoginServerFixture.name(ours.byToken(provider.token("alice@Uni.Example"))))
           .isEqualTo("user.alice");
       for (String name :
           List.of(
@@ -196,12 +207,12 @@ final class OpenIdLoginTest {
     JWTClaimsSet.Builder google = provider.claims("1076915035").claim("email_verified", true);
     JWTClaimsSet.Builder entra = provider.claims("AAAAAIkzqFVr").claim("xms_edov", true);
     String settings = provider.settings() + "openid.claim = email, domain = example.org";
-    try (TestOffice byMail = TestOffice.forAnybody(settings)) {
+    try (LoginServerFixture byMail = LoginServerFixture.withFixedUserIds(settings)) {
       for (JWTClaimsSet.Builder claims : List.of(google, entra)) {
         String verified = sign(claims.claim("email", "alice@example.org"), provider.key);
         String unverified = sign(claims.claim("email_verified", false), provider.key);
 
-        assertThat(TestOffice.name(byMail.byToken(verified))).isEqualTo("user.alice");
+        assertThat(LoginServerFixture.name(byMail.byToken(verified))).isEqualTo("user.alice");
         assertThatThrownBy(() -> byMail.byToken(unverified)).hasMessageContaining("not verified");
       }
     }
@@ -213,14 +224,15 @@ final class OpenIdLoginTest {
     String onlyForTroupe = sign(alice().audience("troupe").claim("azp", "other"), provider.key);
     String foreign = sign(alice().claim("azp", "other"), provider.key);
 
-    assertThat(TestOffice.name(office.byToken(own))).isEqualTo("user.alice");
-    assertThat(TestOffice.name(office.byToken(onlyForTroupe))).isEqualTo("user.alice");
-    refuses(foreign, "was issued to the application other");
-    refuses(
+    assertThat(LoginServerFixture.name(server.byToken(own))).isEqualTo("user.alice");
+    assertThat(LoginServerFixture.name(server.byToken(onlyForTroupe))).isEqualTo("user.alice");
+    assertRefused(foreign, "was issued to the application other");
+    assertRefused(
         sign(alice().claim("azp", null).claim("client_id", "other"), provider.key),
         "the application other");
-    try (TestOffice lists = TestOffice.forAnybody(provider.settings() + "openid.clients = other")) {
-      assertThat(TestOffice.name(lists.byToken(foreign))).isEqualTo("user.alice");
+    try (LoginServerFixture lists =
+        LoginServerFixture.withFixedUserIds(provider.settings() + "openid.clients = other")) {
+      assertThat(LoginServerFixture.name(lists.byToken(foreign))).isEqualTo("user.alice");
     }
   }
 
@@ -229,10 +241,11 @@ final class OpenIdLoginTest {
     String several = sign(alice().claim("azp", null), provider.key);
     String one = sign(alice().claim("azp", null).audience("troupe"), provider.key);
 
-    assertThat(TestOffice.name(office.byToken(one))).isEqualTo("user.alice");
-    refuses(several, "has several audiences and no claim azp");
-    try (TestOffice lists = TestOffice.forAnybody(provider.settings() + "openid.clients = other")) {
-      assertThat(TestOffice.name(lists.byToken(several))).isEqualTo("user.alice");
+    assertThat(LoginServerFixture.name(server.byToken(one))).isEqualTo("user.alice");
+    assertRefused(several, "has several audiences and no claim azp");
+    try (LoginServerFixture lists =
+        LoginServerFixture.withFixedUserIds(provider.settings() + "openid.clients = other")) {
+      assertThat(LoginServerFixture.name(lists.byToken(several))).isEqualTo("user.alice");
     }
   }
 }

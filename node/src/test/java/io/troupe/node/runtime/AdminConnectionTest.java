@@ -9,7 +9,7 @@ import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.client.TroupeAdmin;
-import io.troupe.node.config.Configuration;
+import io.troupe.node.config.ConfigurationLoader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,7 +28,7 @@ final class AdminConnectionTest {
   @TempDir Path dir;
 
   private Config config(String security) {
-    return Configuration.load(
+    return ConfigurationLoader.load(
         Optional.empty(),
         Map.of(
             "troupe.security", security, "troupe.node.host", "127.0.0.1", "troupe.node.port", "0"),

@@ -25,12 +25,12 @@ final class DataDirectoryTest {
   @TempDir Path dir;
 
   /** Simulates a node's start, with placeholder files for its stores. */
-  private static NodeId start(Path data, boolean osd, String giveUp) throws IOException {
-    try (DataDirectory d = DataDirectory.open(data, osd, giveUp)) {
+  private static NodeId start(Path data, boolean osd, String acceptedLoss) throws IOException {
+    try (DataDirectory d = DataDirectory.open(data, osd, acceptedLoss)) {
       boolean hadContent = Files.exists(d.lsm().resolve("CURRENT"));
       Files.createDirectories(d.lsm());
       Files.writeString(d.lsm().resolve("CURRENT"), "store of " + d.node());
-      d.settle(osd, osd && hadContent);
+      d.recordOwnership(osd, osd && hadContent);
       if (osd) {
         Files.writeString(d.objects().resolve("segment-00000001"), "content of " + d.node());
       }
@@ -117,7 +117,7 @@ final class DataDirectoryTest {
     return message[0];
   }
 
-  private static String toGiveUp(String message) {
+  private static String lossIdIn(String message) {
     Matcher option = Pattern.compile("-Dtroupe\\.node\\.give-up=(\\S+):").matcher(message);
     assertThat(option.find()).as(message).isTrue();
     return option.group(1);
@@ -131,7 +131,7 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void keepsItsUuidWhereverTheFirstStartEnded() throws IOException {
+  void keepsItsUuidAfterAnInterruptedFirstStart() throws IOException {
     NodeId first;
     try (DataDirectory d = DataDirectory.open(dir, true, "")) {
       first = d.node();
@@ -156,7 +156,7 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void takesTheNameFromTheStoreThatKnowsIt() throws IOException {
+  void restoresNodeIdFromTheOwnerMarker() throws IOException {
     NodeId first = start(dir, true, "");
     Files.delete(dir.resolve("node.id"));
 
@@ -166,7 +166,7 @@ final class DataDirectoryTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void refusesToGoOnWithoutItsStoreUntilThatIsGivenUp(boolean emptied) throws IOException {
+  void refusesMissingLsmStoreUntilLossIsAccepted(boolean emptied) throws IOException {
     NodeId first = start(dir, true, "");
     delete(dir.resolve("lsm"));
     if (emptied) {
@@ -175,7 +175,7 @@ final class DataDirectoryTest {
 
     String why = refusal(dir);
     assertThat(why).contains(dir.resolve("lsm") + (emptied ? " is empty" : " is missing"));
-    String lost = toGiveUp(why);
+    String lost = lossIdIn(why);
     NodeId next = start(dir, true, lost);
 
     assertThat(next).isNotEqualTo(first);
@@ -188,7 +188,7 @@ final class DataDirectoryTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void refusesToGoOnWithoutItsContentUntilThatIsGivenUp(boolean emptied) throws IOException {
+  void refusesMissingObjectStoreUntilLossIsAccepted(boolean emptied) throws IOException {
     NodeId first = start(dir, true, "");
     delete(dir.resolve("objects"));
     if (emptied) {
@@ -197,7 +197,7 @@ final class DataDirectoryTest {
 
     String why = refusal(dir);
     assertThat(why).contains(dir.resolve("objects") + (emptied ? " is empty" : " is missing"));
-    String lost = toGiveUp(why);
+    String lost = lossIdIn(why);
 
     assertThat(start(dir, true, lost)).isEqualTo(first);
     assertThat(start(dir, true, lost)).isEqualTo(first);
@@ -226,10 +226,10 @@ final class DataDirectoryTest {
 
   /** The old object store would be read with the index of its replacement. */
   @Test
-  void refusesContentThatWasGivenUp() throws IOException {
+  void refusesAnObjectStoreThatWasDeclaredLost() throws IOException {
     start(dir, true, "");
     Files.move(dir.resolve("objects"), dir.resolve("aside"));
-    start(dir, true, toGiveUp(refusal(dir)));
+    start(dir, true, lossIdIn(refusal(dir)));
     delete(dir.resolve("objects"));
     Files.move(dir.resolve("aside"), dir.resolve("objects"));
 
@@ -251,14 +251,14 @@ final class DataDirectoryTest {
 
   /** Otherwise the real object store would be rejected as foreign once its disk is mounted. */
   @Test
-  void refusesToBeginContentAnewWhereNoneHasAnOwnerYet() throws IOException {
+  void refusesEmptyObjectStoreInAnUnmarkedDirectory() throws IOException {
     NodeId first = start(dir, true, "");
     Files.delete(dir.resolve("lsm/owner"));
     Files.move(dir.resolve("objects"), dir.resolve("unmounted"));
     Files.delete(dir.resolve("unmounted/owner"));
     Files.createDirectory(dir.resolve("objects"));
 
-    String lost = toGiveUp(refusal(dir));
+    String lost = lossIdIn(refusal(dir));
     Files.delete(dir.resolve("objects"));
     Files.move(dir.resolve("unmounted"), dir.resolve("objects"));
     assertThat(start(dir, true, "")).isEqualTo(first);
@@ -271,7 +271,7 @@ final class DataDirectoryTest {
 
   /** Release 0.1 wrote node.id before steps that could fail, such as binding the port. */
   @Test
-  void takesAnEarlierFirstStartForOneThatFailed() throws IOException {
+  void treatsALoneNodeIdAsAFailedFirstStart() throws IOException {
     NodeId first = start(dir, false, "");
     delete(dir.resolve("lsm"));
 
@@ -285,7 +285,7 @@ final class DataDirectoryTest {
 
   /** On a full disk, the node must run so that files can be deleted. */
   @Test
-  void goesOnWhereAnEarlierDirectoryCannotBeMarked() throws IOException {
+  void startsIfALegacyDirectoryCannotBeMarked() throws IOException {
     NodeId first = start(dir, true, "");
     for (String part : List.of("lsm", "objects")) {
       Files.delete(dir.resolve(part + "/owner"));
@@ -297,7 +297,7 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void refusesAStoreWithoutAnyName() throws IOException {
+  void refusesAStoreWithoutANodeId() throws IOException {
     start(dir, true, "");
     Files.delete(dir.resolve("node.id"));
     Files.delete(dir.resolve("lsm/owner"));
@@ -308,7 +308,7 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void refusesAnIdThatIsNone() throws IOException {
+  void refusesAnInvalidNodeId() throws IOException {
     Files.writeString(dir.resolve("node.id"), "nonsense");
 
     assertThatThrownBy(() -> DataDirectory.open(dir)).hasMessageContaining("nonsense");
@@ -325,15 +325,15 @@ final class DataDirectoryTest {
 
   /** This happens to a user without a home directory. */
   @Test
-  void saysWhyADirectoryAboveItCannotBeMade() {
+  void reportsAParentThatCannotBeCreated() {
     assertThatThrownBy(() -> DataDirectory.open(Path.of("/proc/troupe/data")))
         .hasMessage(
             "cannot use the data directory /proc/troupe/data: /proc/troupe cannot be created");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"" + (DataFormat.NEWEST + 1), "999999999", "", "two", "-1"})
-  void whatALaterVersionWroteIsLeftAlone(String format) throws IOException {
+  @ValueSource(strings = {"" + (DataDirectoryFormat.NEWEST + 1), "999999999", "", "two", "-1"})
+  void refusesUnknownFormatWithoutChanges(String format) throws IOException {
     start(dir, true, "");
     Files.writeString(dir.resolve("format"), format);
     Map<String, String> before = contentOf(dir);
@@ -347,11 +347,11 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void anEarlierFormatGoesOnInTheNewest() throws IOException {
+  void upgradesAnOlderFormat() throws IOException {
     NodeId node = start(dir, true, "");
     Files.delete(dir.resolve("format"));
 
     assertThat(start(dir, true, "")).isEqualTo(node);
-    assertThat(dir.resolve("format")).hasContent(DataFormat.NEWEST + "");
+    assertThat(dir.resolve("format")).hasContent(DataDirectoryFormat.NEWEST + "");
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Authorization of untrusted clients on an OSD. {@link io.troupe.osd.access.Capabilities} checks
- * requests before they reach the Replica entities. Nodes, and clients whose key has no grant, are
- * not checked.
+ * Authorization of untrusted clients on an OSD. {@link io.troupe.osd.access.CapabilityVerifier}
+ * checks requests before they reach the Replica entities. Nodes, and clients whose key has no
+ * grant, are not checked.
  */
 @NullMarked
 package io.troupe.osd.access;

@@ -6,16 +6,16 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.replica.ReplicaDescription;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.Referral;
-import io.troupe.actors.stream.Responder;
 import io.troupe.actors.stream.Tail;
 import io.troupe.osd.OsdSettings;
-import io.troupe.osd.move.Rules;
-import io.troupe.osd.store.Extract;
-import io.troupe.osd.store.FileObjects;
-import io.troupe.osd.store.Residence;
-import io.troupe.osd.store.StoreFailure;
-import io.troupe.osd.store.Survey;
+import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.store.FileDataHandle;
+import io.troupe.osd.store.FileUsageScan;
+import io.troupe.osd.store.MigrationState;
+import io.troupe.osd.store.ObjectReadPlan;
+import io.troupe.osd.store.ObjectStoreException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -26,10 +26,10 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the requests for one file on one OSD. {@link Writes} executes writes, {@link Commits}
- * makes them durable, {@link Moving} migrates the data, and {@link FileObjects} locates it. The
- * core has no thread, clock or actor: slow work goes to {@link Surroundings} and completes with a
- * callback.
+ * Orders the requests for one file on one OSD. {@link ReplicaWriteHandler} executes writes, {@link
+ * ReplicaCommitScheduler} makes them durable, {@link ReplicaMigrationHandler} migrates the data,
+ * and {@link FileDataHandle} locates it. The core has no thread, clock or actor: slow work goes to
+ * {@link ReplicaEffects} and completes with a callback.
  *
  * <p>Requests run in arrival order. A write waits for earlier reads and blocks later requests, so
  * no request sees a partial write. At most one commit is in flight. Reads and writes run during a
@@ -38,193 +38,223 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicaCore {
   /** The effects that the core requests. No method calls back into the core before it returns. */
-  interface Surroundings {
+  interface ReplicaEffects {
     /**
      * Redirects the reader to another replica of the range, if possible.
      *
      * @return false if the range must be read locally
      */
-    default boolean refers(Extract range, Referral reader, Responder answer) {
+    default boolean tryRedirect(ObjectReadPlan range, Referral reader, ObjectResponder answer) {
       return false;
     }
 
     /** Reads and replies asynchronously; {@link #readDone} follows. */
-    void read(Extract range, Responder answer);
+    void read(ObjectReadPlan range, ObjectResponder answer);
 
     /** Calls {@link #commitDone} when the commit completes. */
-    void follow(CompletionStage<Void> commit);
+    void watchCommit(CompletionStage<Void> commit);
 
-    /** Schedules {@link #due}, replacing any earlier timer. */
+    /** Schedules {@link #onTimer}, replacing any earlier timer. */
     void wakeAfter(Duration delay);
 
-    /** Calls {@link #goOn} after other pending work has run. */
-    void giveWay();
+    /** Calls {@link #resume} after other pending work has run. */
+    void scheduleResume();
 
     /** Reports that the core has failed and accepts no more requests; {@link #stop} must follow. */
     void failed(Throwable why);
 
     /** Reports that the core stops with unsynced data, because there is no space. */
-    void gaveUp(int objects);
+    void unsyncedDataDropped(int objects);
   }
 
-  private final FileObjects objects;
+  private final FileDataHandle objects;
   private final OsdSettings settings;
-  private final Surroundings around;
-  private final Others others;
-  private final Moving moving;
-  private final Requests requests = new Requests();
-  private final Writes writes;
-  private final Commits commits;
-  private Optional<Survey> survey = Optional.empty();
+  private final ReplicaEffects effects;
+  private final MigrationTransport migrationTransport;
+  private final ReplicaMigrationHandler replicaMigrationHandler;
+  private final ReplicaRequestQueue replicaRequestQueue = new ReplicaRequestQueue();
+  private final ReplicaWriteHandler replicaWriteHandler;
+  private final ReplicaCommitScheduler replicaCommitScheduler;
+  private Optional<FileUsageScan> usageScan = Optional.empty();
   private final List<ReplicaRequest.Describe> describing = new ArrayList<>();
 
   /** Creates a core that cannot migrate. */
-  ReplicaCore(FileObjects objects, OsdSettings settings, Surroundings around) {
-    this(objects, settings, around, EnumSet.allOf(Ranks.Rule.class));
+  ReplicaCore(FileDataHandle objects, OsdSettings settings, ReplicaEffects effects) {
+    this(objects, settings, effects, EnumSet.allOf(WriteSequenceTracker.ReplaySafetyRule.class));
   }
 
   ReplicaCore(
-      FileObjects objects, OsdSettings settings, Surroundings around, Set<Ranks.Rule> ranksRules) {
-    this(objects, settings, around, ranksRules, Others.NONE, Rules.ALL);
+      FileDataHandle objects,
+      OsdSettings settings,
+      ReplicaEffects effects,
+      Set<WriteSequenceTracker.ReplaySafetyRule> ranksRules) {
+    this(objects, settings, effects, ranksRules, MigrationTransport.NONE, MigrationSafetyRules.ALL);
   }
 
   ReplicaCore(
-      FileObjects objects, OsdSettings settings, Surroundings around, Others others, Rules rules) {
-    this(objects, settings, around, EnumSet.allOf(Ranks.Rule.class), others, rules);
+      FileDataHandle objects,
+      OsdSettings settings,
+      ReplicaEffects effects,
+      MigrationTransport migrationTransport,
+      MigrationSafetyRules rules) {
+    this(
+        objects,
+        settings,
+        effects,
+        EnumSet.allOf(WriteSequenceTracker.ReplaySafetyRule.class),
+        migrationTransport,
+        rules);
   }
 
   private ReplicaCore(
-      FileObjects objects,
+      FileDataHandle objects,
       OsdSettings settings,
-      Surroundings around,
-      Set<Ranks.Rule> ranksRules,
-      Others others,
-      Rules rules) {
+      ReplicaEffects effects,
+      Set<WriteSequenceTracker.ReplaySafetyRule> ranksRules,
+      MigrationTransport migrationTransport,
+      MigrationSafetyRules rules) {
     this.objects = objects;
     this.settings = settings;
-    this.around = around;
-    this.others = others;
-    this.moving =
-        new Moving(objects, others, rules, requests, this::places, this::commitBlocksReads);
-    this.writes = new Writes(objects, moving, ranksRules);
-    this.commits = new Commits(objects, settings, around, requests, moving, writes);
+    this.effects = effects;
+    this.migrationTransport = migrationTransport;
+    this.replicaMigrationHandler =
+        new ReplicaMigrationHandler(
+            objects,
+            migrationTransport,
+            rules,
+            replicaRequestQueue,
+            this::appendReservations,
+            this::commitBlocksReads);
+    this.replicaWriteHandler =
+        new ReplicaWriteHandler(objects, replicaMigrationHandler, ranksRules);
+    this.replicaCommitScheduler =
+        new ReplicaCommitScheduler(
+            objects,
+            settings,
+            effects,
+            replicaRequestQueue,
+            replicaMigrationHandler,
+            replicaWriteHandler);
   }
 
   private boolean commitBlocksReads() {
-    return commits.areForAll();
+    return replicaCommitScheduler.blocksAllRequests();
   }
 
-  private Tail.Places places() {
-    return writes.places();
+  private Tail.Places appendReservations() {
+    return replicaWriteHandler.appendReservations();
   }
 
   /** Resumes background work. Call it once at the start. */
   void begin() {
-    moving.core().begin();
+    replicaMigrationHandler.core().begin();
     proceed();
   }
 
-  void take(ReplicaRequest request) {
-    if (commits.haveEnded()) {
+  void submit(ReplicaRequest request) {
+    if (replicaCommitScheduler.hasEnded()) {
       request.refuse(Errno.EBUSY, "the replica is restarting");
     } else if (request instanceof ReplicaRequest.Truncate t && t.epoch() <= 0) {
       t.answer().accept(Result.ok(Done.DONE)); // a liveness probe, which needs no disk access
-    } else if (commits.areStopping() && !(request instanceof ReplicaRequest.Sync)) {
+    } else if (replicaCommitScheduler.isStopping() && !(request instanceof ReplicaRequest.Sync)) {
       // Otherwise a continuous writer would keep the replica from stopping.
       request.refuse(Errno.EBUSY, "the replica is stopped");
-    } else if (requests.waiting() >= settings.maxWaiting()) {
+    } else if (replicaRequestQueue.waiting() >= settings.maxWaiting()) {
       request.refuse(Errno.EBUSY, "too many requests wait for this file");
     } else {
-      requests.add(request);
+      replicaRequestQueue.add(request);
       proceed();
     }
   }
 
   void readDone() {
-    requests.readEnds();
+    replicaRequestQueue.readEnds();
     proceed();
   }
 
-  void due() {
-    commits.due();
+  void onTimer() {
+    replicaCommitScheduler.onTimer();
     proceed();
   }
 
-  void goOn() {
-    survey.ifPresent(this::step);
+  void resume() {
+    usageScan.ifPresent(this::step);
     proceed();
   }
 
   // ---- migration events
 
   void copyRead() {
-    moving.copyRead();
+    replicaMigrationHandler.copyRead();
     proceed();
   }
 
   void paced(long ticket) {
-    moving.core().paced(ticket);
+    replicaMigrationHandler.core().paced(ticket);
     proceed();
   }
 
   void copied(long ticket, long object, long bytes, Result<Long> result) {
-    moving.core().copied(ticket, object, bytes, result);
+    replicaMigrationHandler.core().copied(ticket, object, bytes, result);
     proceed();
   }
 
-  void answered(long ticket, Result<Long> result) {
-    moving.core().answered(ticket, result);
+  void onMigrationReply(long ticket, Result<Long> result) {
+    replicaMigrationHandler.core().onReply(ticket, result);
     proceed();
   }
 
-  void moveIsDue(Duration elapsed) {
-    moving.core().due(elapsed);
+  void onMigrationTimer(Duration elapsed) {
+    replicaMigrationHandler.core().onTimer(elapsed);
     proceed();
   }
 
-  /** Starts the final sync. The core {@linkplain #isAtRest is idle} when the sync has ended. */
+  /** Starts the final sync. The core {@linkplain #isIdle is idle} when the sync has ended. */
   void stop() {
-    commits.stop();
-    moving.stop(Errno.EBUSY, "the replica is stopped");
+    replicaCommitScheduler.stop();
+    replicaMigrationHandler.stop(Errno.EBUSY, "the replica is stopped");
     proceed();
   }
 
   /** Whether no work is pending. After {@link #stop}, the entity may then terminate. */
-  boolean isAtRest() {
-    return commits.areAtRest() && requests.waiting() == 0 && requests.reads() == 0;
+  boolean isIdle() {
+    return replicaCommitScheduler.isIdle()
+        && replicaRequestQueue.waiting() == 0
+        && replicaRequestQueue.reads() == 0;
   }
 
   private void proceed() {
-    requests.run(this::mayRun, this::run);
-    commits.goOn();
-    if (moving.core().isCopying()) {
-      moving.core().advance();
+    replicaRequestQueue.run(this::mayRun, this::run);
+    replicaCommitScheduler.advance();
+    if (replicaMigrationHandler.core().isCopying()) {
+      replicaMigrationHandler.core().advance();
       // an aborted migration releases the requests that it held
-      requests.run(this::mayRun, this::run);
-      commits.goOn();
+      replicaRequestQueue.run(this::mayRun, this::run);
+      replicaCommitScheduler.advance();
     }
   }
 
   // ---- the order of requests
 
   private boolean mayRun(ReplicaRequest next) {
-    if (moving.wantsAll() || commits.areForAll()) {
+    if (replicaMigrationHandler.blocksAllRequests() || replicaCommitScheduler.blocksAllRequests()) {
       return false;
     }
     return switch (next) {
-      case ReplicaRequest.Transfer t when isRead(t.task()) || isGone() -> true;
-      case ReplicaRequest.Transfer t when moving.core().holdsWrites() -> false;
-      case ReplicaRequest.Transfer t -> requests.reads() == 0 && commits.mayWrite();
-      case ReplicaRequest.Truncate t when isGone() -> true;
-      case ReplicaRequest.Truncate t when moving.core().holdsTruncates() -> false;
-      case ReplicaRequest.Truncate t -> mayCut() && !objects.mustClearFirst();
-      case ReplicaRequest.Delete d -> mayCut();
-      case ReplicaRequest.Receive r -> mayCut() && !objects.isToBeCleared();
-      case ReplicaRequest.Keep k -> mayCut();
-      case ReplicaRequest.Discard d -> mayCut();
+      case ReplicaRequest.ObjectIo t when isRead(t.task()) || isMigrated() -> true;
+      case ReplicaRequest.ObjectIo t when replicaMigrationHandler.core().holdsWrites() -> false;
+      case ReplicaRequest.ObjectIo t ->
+          replicaRequestQueue.reads() == 0 && replicaCommitScheduler.mayWrite();
+      case ReplicaRequest.Truncate t when isMigrated() -> true;
+      case ReplicaRequest.Truncate t when replicaMigrationHandler.core().holdsTruncates() -> false;
+      case ReplicaRequest.Truncate t -> mayCommitExclusively() && !objects.mustPurgeFirst();
+      case ReplicaRequest.Delete d -> mayCommitExclusively();
+      case ReplicaRequest.PrepareTarget r -> mayCommitExclusively() && !objects.needsPurge();
+      case ReplicaRequest.TakeOwnership k -> mayCommitExclusively();
+      case ReplicaRequest.Discard d -> mayCommitExclusively();
       case ReplicaRequest.Move m -> true;
       case ReplicaRequest.Sync s -> true;
-      case ReplicaRequest.SyncOf s -> true;
+      case ReplicaRequest.SyncOfFormerOsd s -> true;
       case ReplicaRequest.GetSyncedEnd g -> true;
       case ReplicaRequest.Describe d -> true;
       case ReplicaRequest.FindExtents f -> true;
@@ -232,168 +262,182 @@ final class ReplicaCore {
   }
 
   /** Whether the data has migrated to another OSD. */
-  private boolean isGone() {
-    return objects.residence() instanceof Residence.Gone;
+  private boolean isMigrated() {
+    return objects.migrationState() instanceof MigrationState.Migrated;
   }
 
-  private boolean mayCut() {
-    return requests.reads() == 0 && commits.mayBegin();
+  private boolean mayCommitExclusively() {
+    return replicaRequestQueue.reads() == 0 && replicaCommitScheduler.mayBegin();
   }
 
-  private static boolean isRead(ObjectTask t) {
+  private static boolean isRead(ObjectIoTask t) {
     return t.request().kind() == ObjectRequest.Kind.READ;
   }
 
   private void run(ReplicaRequest request) {
     switch (request) {
-      case ReplicaRequest.Transfer t when objects.isDeleted() -> refuseDeleted(t);
-      case ReplicaRequest.Transfer t
-          when moving.isComing() && !Moving.isCopy(t.task().request().viewVersion()) ->
-          refuseComing(t);
-      case ReplicaRequest.Transfer t when isGone() && !isRead(t.task()) ->
+      case ReplicaRequest.ObjectIo t when objects.isDeleted() -> refuseDeleted(t);
+      case ReplicaRequest.ObjectIo t
+          when replicaMigrationHandler.isIncoming()
+              && !ReplicaMigrationHandler.isMigrationWrite(t.task().request().viewVersion()) ->
+          refuseIncoming(t);
+      case ReplicaRequest.ObjectIo t when isMigrated() && !isRead(t.task()) ->
           // The client then fetches the new location and other changes.
           t.refuse(Errno.EAGAIN, "the data has migrated to another OSD");
-      case ReplicaRequest.Transfer t when isGone() -> passOnWhenKept(t);
-      case ReplicaRequest.Transfer t when isRead(t.task()) -> read(t.task());
-      case ReplicaRequest.Transfer t when t.task().request().syncs() -> writeAndSync(t.task());
-      case ReplicaRequest.Transfer t -> {
-        writes.write(t.task(), commits.areFull());
-        commits.written();
+      case ReplicaRequest.ObjectIo t when isMigrated() -> forwardIfTargetServes(t);
+      case ReplicaRequest.ObjectIo t when isRead(t.task()) -> read(t.task());
+      case ReplicaRequest.ObjectIo t when t.task().request().syncs() -> writeAndSync(t.task());
+      case ReplicaRequest.ObjectIo t -> {
+        replicaWriteHandler.write(t.task(), replicaCommitScheduler.isFull());
+        replicaCommitScheduler.written();
       }
-      case ReplicaRequest.Sync s -> commits.sync(s);
-      case ReplicaRequest.SyncOf s -> s.answer().accept(commits.syncedBy(s.former()));
+      case ReplicaRequest.Sync s -> replicaCommitScheduler.sync(s);
+      case ReplicaRequest.SyncOfFormerOsd s ->
+          s.answer().accept(replicaCommitScheduler.syncedBy(s.former()));
       case ReplicaRequest.GetSyncedEnd g -> g.answer().accept(Result.ok(objects.syncedEnd()));
       case ReplicaRequest.Truncate t when objects.isDeleted() -> refuseDeleted(t);
-      case ReplicaRequest.Truncate t when isGone() -> passOn(t);
+      case ReplicaRequest.Truncate t when isMigrated() -> forward(t);
       case ReplicaRequest.Truncate t ->
-          commits.cut(
+          replicaCommitScheduler.beginExclusive(
               t,
               () -> {
-                writes.truncates(t);
+                replicaWriteHandler.beforeTruncate(t);
                 return objects.truncate(t.epoch(), t.sizeBytes(), t.location());
               });
       case ReplicaRequest.Delete d -> {
-        if (moving.deletes(d)) {
-          commits.cut(d, objects::delete);
+        if (replicaMigrationHandler.prepareDelete(d)) {
+          replicaCommitScheduler.beginExclusive(d, objects::delete);
         }
       }
       case ReplicaRequest.Move m -> {
-        m.to().filter(to -> !objects.isDeleted()).ifPresent(moving.core()::move);
-        m.answer().accept(moving.status());
+        m.to().filter(to -> !objects.isDeleted()).ifPresent(replicaMigrationHandler.core()::move);
+        m.answer().accept(replicaMigrationHandler.status());
       }
-      case ReplicaRequest.Receive r -> receive(r);
-      case ReplicaRequest.Keep k when moving.isCopyOf(k.number(), Moving.sender(k)) -> keep(k);
-      case ReplicaRequest.Keep k -> k.answer().accept(Result.ok(Done.DONE));
-      case ReplicaRequest.Discard d when moving.isCopyOf(d.number(), d.from()) ->
-          commits.cut(d, objects::delete);
+      case ReplicaRequest.PrepareTarget r -> receive(r);
+      case ReplicaRequest.TakeOwnership k
+          when replicaMigrationHandler.isCopyOf(k.number(), ReplicaMigrationHandler.sender(k)) ->
+          takeOwnership(k);
+      case ReplicaRequest.TakeOwnership k -> k.answer().accept(Result.ok(Done.DONE));
+      case ReplicaRequest.Discard d when replicaMigrationHandler.isCopyOf(d.number(), d.from()) ->
+          replicaCommitScheduler.beginExclusive(d, objects::delete);
       case ReplicaRequest.Discard d -> d.answer().accept(Result.ok(Done.DONE));
-      case ReplicaRequest.Describe d when isGone() -> passOn(d);
-      case ReplicaRequest.FindExtents f when isGone() -> passOnWhenKept(f);
-      case ReplicaRequest.FindExtents f when moving.isComing() -> refuseComing(f);
+      case ReplicaRequest.Describe d when isMigrated() -> forward(d);
+      case ReplicaRequest.FindExtents f when isMigrated() -> forwardIfTargetServes(f);
+      case ReplicaRequest.FindExtents f when replicaMigrationHandler.isIncoming() ->
+          refuseIncoming(f);
       // The file may have migrated, and a client would not read a range reported as a hole.
       case ReplicaRequest.FindExtents f when objects.isDeleted() -> refuseDeleted(f);
       case ReplicaRequest.Describe d -> {
         describing.add(d);
-        if (survey.isEmpty()) {
-          survey = Optional.of(new Survey(objects));
-          step(survey.get());
+        if (usageScan.isEmpty()) {
+          usageScan = Optional.of(new FileUsageScan(objects));
+          step(usageScan.get());
         }
       }
       case ReplicaRequest.FindExtents f -> f.answer().accept(extents(f.fromObject()));
     }
   }
 
-  private void writeAndSync(ObjectTask task) {
-    SyncedWrite reply = new SyncedWrite(task.answer());
-    writes.write(new ObjectTask(task.request(), task.payload(), reply), commits.areFull());
-    reply.sync().ifPresent(commits::sync);
+  private void writeAndSync(ObjectIoTask task) {
+    SyncedWriteResponder reply = new SyncedWriteResponder(task.responder());
+    replicaWriteHandler.write(
+        new ObjectIoTask(task.request(), task.payload(), reply), replicaCommitScheduler.isFull());
+    reply.sync().ifPresent(replicaCommitScheduler::sync);
   }
 
-  private void passOn(ReplicaRequest request) {
-    others.passOn((Residence.Gone) objects.residence(), request);
+  private void forward(ReplicaRequest request) {
+    migrationTransport.forward((MigrationState.Migrated) objects.migrationState(), request);
   }
 
   /**
    * Forwards a request once the target owns the data. Until then the target refuses clients as
    * stale.
    */
-  private void passOnWhenKept(ReplicaRequest request) {
-    if (moving.core().hasMoved()) {
-      passOn(request);
+  private void forwardIfTargetServes(ReplicaRequest request) {
+    if (replicaMigrationHandler.core().hasMoved()) {
+      forward(request);
     } else {
       request.refuse(Errno.EBUSY, "another OSD is about to serve the file");
     }
   }
 
   /** Refuses a client that still uses this OSD from an earlier time when the file was here. */
-  private static void refuseComing(ReplicaRequest request) {
+  private static void refuseIncoming(ReplicaRequest request) {
     request.refuse(Errno.EAGAIN, "the migration to this OSD has not finished");
   }
 
   /** Prepares this OSD as the target of a migration. */
-  private void receive(ReplicaRequest.Receive r) {
+  private void receive(ReplicaRequest.PrepareTarget r) {
     try {
-      switch (moving.announced(r)) {
+      switch (replicaMigrationHandler.checkPrepare(r)) {
         case AGAIN -> r.answer().accept(Result.ok(Done.DONE));
         case LATE -> r.refuse(Errno.ESTALE, "there was a later attempt to move the file");
         case TAKEN -> r.refuse(Errno.EEXIST, "the file still has clients here");
         case OF_ANOTHER ->
             r.refuse(Errno.EEXIST, "another part of the file is migrating to this OSD");
-        case OVER_ANOTHER -> commits.emptyFor(r);
+        case OVER_ANOTHER -> replicaCommitScheduler.discardOldCopy(r);
         case NEW -> {
-          writes.receives();
-          commits.cut(
+          replicaWriteHandler.onMigrationStarted();
+          replicaCommitScheduler.beginExclusive(
               r,
-              () -> objects.receive(new Residence.Comes(r.number(), r.from()), r.truncateEpoch()));
+              () ->
+                  objects.receive(
+                      new MigrationState.Incoming(r.number(), r.from()), r.truncateEpoch()));
         }
       }
-    } catch (StoreFailure e) {
+    } catch (ObjectStoreException e) {
       r.refuse(e.errno(), e.detail());
     }
   }
 
   /** Takes ownership after all data has arrived. */
-  private void keep(ReplicaRequest.Keep k) {
-    writes.keeps(k);
-    commits.cut(k, () -> objects.reside(new Residence.Here(k.number()), moving.former(k)));
+  private void takeOwnership(ReplicaRequest.TakeOwnership k) {
+    replicaWriteHandler.onOwnershipTaken(k);
+    replicaCommitScheduler.beginExclusive(
+        k,
+        () ->
+            objects.commitMigrationState(
+                new MigrationState.Local(k.number()), replicaMigrationHandler.former(k)));
   }
 
   private void refuseDeleted(ReplicaRequest request) {
     request.refuse(Errno.ESTALE, "the file was deleted");
-    commits.rememberDeletion();
+    replicaCommitScheduler.renewTombstone();
   }
 
-  private void read(ObjectTask task) {
+  private void read(ObjectIoTask task) {
     ObjectRequest r = task.request();
     try {
-      objects.requireKnown(r.truncateEpoch());
-      Extract range = objects.content().locate(r.object(), r.offsetInObject(), r.lengthBytes());
-      if (r.referral().isPresent() && around.refers(range, r.referral().get(), task.answer())) {
+      objects.requireKnownEpoch(r.truncateEpoch());
+      ObjectReadPlan range =
+          objects.content().locate(r.object(), r.offsetInObject(), r.lengthBytes());
+      if (r.referral().isPresent()
+          && effects.tryRedirect(range, r.referral().get(), task.responder())) {
         return;
       }
-      requests.readBegins();
-      around.read(range, task.answer());
-    } catch (StoreFailure e) {
-      task.answer().failed(e.errno(), e.detail());
+      replicaRequestQueue.readBegins();
+      effects.read(range, task.responder());
+    } catch (ObjectStoreException e) {
+      task.responder().failed(e.errno(), e.detail());
     }
   }
 
   // ---- queries
 
-  private void step(Survey running) {
+  private void step(FileUsageScan running) {
     Result<ReplicaDescription> found;
     try {
       boolean more = running.step();
-      if (more && !commits.areStopping()) {
-        around.giveWay();
+      if (more && !replicaCommitScheduler.isStopping()) {
+        effects.scheduleResume();
         return;
       }
       found =
-          more ? Result.failed(Errno.EBUSY, "the replica is stopped") : Result.ok(running.found());
-    } catch (StoreFailure e) {
+          more ? Result.failed(Errno.EBUSY, "the replica is stopped") : Result.ok(running.result());
+    } catch (ObjectStoreException e) {
       found = Result.failed(e.errno(), e.detail());
     }
-    survey = Optional.empty();
+    usageScan = Optional.empty();
     ReplicaRequest.answer(describing, found);
     describing.clear();
   }
@@ -401,7 +445,7 @@ final class ReplicaCore {
   private Result<ReplicaExtents> extents(long fromObject) {
     try {
       return Result.ok(objects.content().extentsFrom(fromObject));
-    } catch (StoreFailure e) {
+    } catch (ObjectStoreException e) {
       return Result.failed(e.errno(), e.detail());
     }
   }
@@ -414,27 +458,27 @@ final class ReplicaCore {
    * @param failure the cause, or null on success
    */
   void commitDone(@Nullable Throwable failure) {
-    commits.done(failure);
-    if (commits.haveEnded()) {
+    replicaCommitScheduler.onCommitDone(failure);
+    if (replicaCommitScheduler.hasEnded()) {
       refuseAll(Errno.EBUSY, "the replica is restarting");
     }
     proceed();
   }
 
   private void refuseAll(Errno errno, String detail) {
-    moving.stop(errno, detail);
-    commits.refuseNext(errno, detail);
+    replicaMigrationHandler.stop(errno, detail);
+    replicaCommitScheduler.refuseNext(errno, detail);
     ReplicaRequest.answer(describing, Result.failed(errno, detail));
     describing.clear();
-    survey = Optional.empty();
-    requests.refuse(errno, detail);
+    usageScan = Optional.empty();
+    replicaRequestQueue.refuse(errno, detail);
   }
 
   /** Fails all pending requests after the entity has stopped, cleanly or not. */
-  void left() {
-    objects.leave();
-    writes.end();
-    commits.left();
+  void onStopped() {
+    objects.release();
+    replicaWriteHandler.close();
+    replicaCommitScheduler.onStopped();
     // A retry reaches the next entity.
     refuseAll(Errno.EBUSY, "the replica was stopped");
   }
@@ -443,6 +487,10 @@ final class ReplicaCore {
   @Override
   public String toString() {
     return "waiting %d, reading %d, %s, %s"
-        .formatted(requests.waiting(), requests.reads(), commits, moving.core());
+        .formatted(
+            replicaRequestQueue.waiting(),
+            replicaRequestQueue.reads(),
+            replicaCommitScheduler,
+            replicaMigrationHandler.core());
   }
 }

@@ -1,25 +1,25 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.carry.CarryingThread;
+import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.stream.Reference;
+import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.Referral;
-import io.troupe.actors.stream.Responder;
-import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.stream.TransferResult;
 import io.troupe.actors.time.TickClock;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.OsdSettings;
-import io.troupe.osd.move.Question;
-import io.troupe.osd.move.Rules;
-import io.troupe.osd.store.Extract;
-import io.troupe.osd.store.FileObjects;
-import io.troupe.osd.store.Residence;
-import io.troupe.osd.store.StoreFailure;
+import io.troupe.osd.move.MigrationRequest;
+import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.store.FileDataHandle;
+import io.troupe.osd.store.MigrationState;
+import io.troupe.osd.store.ObjectReadPlan;
+import io.troupe.osd.store.ObjectStoreException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -48,10 +48,10 @@ public final class ReplicaEntity {
   /** The logger of an actor context would walk the stack once for each entity. */
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaEntity.class);
 
-  static final String ELSEWHERE = "this OSD is not the replica set's master";
+  static final String NOT_MASTER_MESSAGE = "this OSD is not the replica set's master";
 
   /** Waking another thread costs more than a read of this size. */
-  private static final int MAX_CARRIED_READ_BYTES = 128 << 10;
+  private static final int MAX_INLINE_READ_BYTES = 128 << 10;
 
   /** Tells the entity to sync what it holds and stop. */
   public record Stop() implements ReplicaCommand.Local {}
@@ -60,7 +60,7 @@ public final class ReplicaEntity {
    * Stops the entity through its shard, which buffers new messages for the next entity. A direct
    * stop would leave them unanswered.
    */
-  public record Leave() implements ReplicaCommand.Local {}
+  public record Passivate() implements ReplicaCommand.Local {}
 
   /** Starts the entity, which then resumes the unfinished work of its predecessor. */
   public record Wake() implements ReplicaCommand.Local {}
@@ -69,9 +69,9 @@ public final class ReplicaEntity {
 
   private record CommitDone(@Nullable Throwable failure) implements ReplicaCommand.Local {}
 
-  private record Due() implements ReplicaCommand.Local {}
+  private record CommitTimer() implements ReplicaCommand.Local {}
 
-  private record GoOn() implements ReplicaCommand.Local {}
+  private record Resume() implements ReplicaCommand.Local {}
 
   private record CopyRead() implements ReplicaCommand.Local {}
 
@@ -80,9 +80,9 @@ public final class ReplicaEntity {
   private record Copied(long ticket, long object, long bytes, Result<Long> result)
       implements ReplicaCommand.Local {}
 
-  private record Answered(long ticket, Result<Long> result) implements ReplicaCommand.Local {}
+  private record MigrationReply(long ticket, Result<Long> result) implements ReplicaCommand.Local {}
 
-  private record MoveDue(TickClock waited) implements ReplicaCommand.Local {}
+  private record MigrationTimer(TickClock waited) implements ReplicaCommand.Local {}
 
   /**
    * The identity of a replica and its migration client.
@@ -91,28 +91,29 @@ public final class ReplicaEntity {
    * @param servedSince the {@link System#nanoTime} at which this node began to serve that OSD or
    *     set, or reopened the file after it lost writes
    */
-  public record Place(OsdId osd, FileId file, Elsewhere elsewhere, long servedSince) {
+  public record MigrationContext(
+      OsdId osd, FileId file, MigrationClient migrationClient, long servedSince) {
     /**
      * Restarts the replay grace period after a failed commit, because clients then replay as after
      * a restart.
      */
-    Place opened(FileObjects objects, long now) {
-      return objects.hasLostWrites() ? new Place(osd, file, elsewhere, now) : this;
+    MigrationContext opened(FileDataHandle objects, long now) {
+      return objects.hasLostWrites() ? new MigrationContext(osd, file, migrationClient, now) : this;
     }
   }
 
   /** Tells whether this node is entitled to serve the data. */
-  public interface Service {
+  public interface ServingState {
     /** The state of unreplicated data on this node's own disk. */
-    Service ALWAYS =
-        new Service() {
+    ServingState ALWAYS =
+        new ServingState() {
           @Override
           public boolean serves() {
             return true;
           }
 
           @Override
-          public boolean isOver() {
+          public boolean hasEnded() {
             return false;
           }
         };
@@ -121,92 +122,97 @@ public final class ReplicaEntity {
     boolean serves();
 
     /** Whether this node's in-memory state is obsolete. */
-    boolean isOver();
+    boolean hasEnded();
 
     /** Returns a redirect to another replica, or empty if the range must be read locally. */
-    default Optional<Reference> refer(Extract range, Referral reader) {
+    default Optional<ReadRedirect> redirect(ObjectReadPlan range, Referral reader) {
       return Optional.empty();
     }
   }
 
   /** Reads a file's state. */
-  public interface Opener {
+  public interface FileOpener {
     /** May wait for the disk. */
-    FileObjects open() throws StoreFailure;
+    FileDataHandle open() throws ObjectStoreException;
   }
 
   private final ActorContext<ReplicaCommand> context;
   private final ReplicaCore core;
-  private final FileObjects objects;
+  private final FileDataHandle objects;
   private final Executor disk;
-  private final Service service;
-  private final Consumer<ActorRef<ReplicaCommand>> end;
-  private final Optional<Place> place;
+  private final ServingState servingState;
+  private final Consumer<ActorRef<ReplicaCommand>> passivate;
+  private final Optional<MigrationContext> migrationContext;
   private boolean stopping;
 
   private ReplicaEntity(
       ActorContext<ReplicaCommand> context,
       ReplicaCore core,
-      FileObjects objects,
+      FileDataHandle objects,
       Executor disk,
-      Service service,
-      Consumer<ActorRef<ReplicaCommand>> end,
-      Optional<Place> place) {
+      ServingState servingState,
+      Consumer<ActorRef<ReplicaCommand>> passivate,
+      Optional<MigrationContext> migrationContext) {
     this.context = context;
     this.core = core;
     this.objects = objects;
     this.disk = disk;
-    this.service = service;
-    this.end = end;
-    this.place = place;
+    this.servingState = servingState;
+    this.passivate = passivate;
+    this.migrationContext = migrationContext;
   }
 
   /** Creates the entity of a file that cannot migrate. */
   public static Behavior<ReplicaCommand> create(
-      Opener open,
+      FileOpener open,
       OsdSettings settings,
       Executor disk,
-      Service service,
-      Consumer<ActorRef<ReplicaCommand>> end) {
-    return create(open, settings, disk, service, end, Optional.empty());
+      ServingState servingState,
+      Consumer<ActorRef<ReplicaCommand>> passivate) {
+    return create(open, settings, disk, servingState, passivate, Optional.empty());
   }
 
   /**
    * Creates the entity of one file on this OSD.
    *
    * @param disk threads for reads
-   * @param service whether this node may answer
-   * @param end passivates an entity whose state is unreliable: sends it {@link Stop}, and routes
-   *     later messages to its successor
+   * @param servingState whether this node may answer
+   * @param passivate passivates an entity whose state is unreliable: sends it {@link Stop}, and
+   *     routes later messages to its successor
    */
   public static Behavior<ReplicaCommand> create(
-      Opener open,
+      FileOpener open,
       OsdSettings settings,
       Executor disk,
-      Service service,
-      Consumer<ActorRef<ReplicaCommand>> end,
-      Optional<Place> place) {
+      ServingState servingState,
+      Consumer<ActorRef<ReplicaCommand>> passivate,
+      Optional<MigrationContext> migrationContext) {
     return Behaviors.setup(
         context -> {
-          FileObjects objects;
+          FileDataHandle objects;
           try {
             objects = open.open();
-          } catch (StoreFailure e) {
+          } catch (ObjectStoreException e) {
             LOG.debug("replica={} event=open-failed", name(context), e);
-            end.accept(context.getSelf());
+            passivate.accept(context.getSelf());
             return unreadable(e);
           }
           return Behaviors.withTimers(
               timers -> {
-                Around around = new Around(context, timers, disk, service, end);
-                Others others =
-                    place
+                ActorEffects effects =
+                    new ActorEffects(context, timers, disk, servingState, passivate);
+                MigrationTransport migrationTransport =
+                    migrationContext
                         .map(p -> p.opened(objects, System.nanoTime()))
-                        .<Others>map(p -> new Ways(context, timers, disk, p))
-                        .orElse(Others.NONE);
-                ReplicaCore core = new ReplicaCore(objects, settings, around, others, Rules.ALL);
+                        .<MigrationTransport>map(
+                            p -> new ActorMigrationTransport(context, timers, disk, p))
+                        .orElse(MigrationTransport.NONE);
+                ReplicaCore core =
+                    new ReplicaCore(
+                        objects, settings, effects, migrationTransport, MigrationSafetyRules.ALL);
                 ReplicaEntity entity =
-                    new ReplicaEntity(context, core, objects, disk, service, end, place);
+                    new ReplicaEntity(
+                        context, core, objects, disk, servingState, passivate, migrationContext);
                 core.begin();
                 return Behaviors.receive(ReplicaCommand.class)
                     .onSignal(PostStop.class, s -> entity.stopped())
@@ -217,7 +223,7 @@ public final class ReplicaEntity {
   }
 
   /** Refuses all requests because the file could not be opened. The next entity tries again. */
-  private static Behavior<ReplicaCommand> unreadable(StoreFailure why) {
+  private static Behavior<ReplicaCommand> unreadable(ObjectStoreException why) {
     return Behaviors.receive(ReplicaCommand.class)
         .onAnyMessage(
             command -> {
@@ -235,73 +241,77 @@ public final class ReplicaEntity {
   }
 
   private Behavior<ReplicaCommand> receive(ReplicaCommand command) {
-    boolean isAsked =
-        command instanceof ObjectTask
-            || command instanceof BatchTask
+    boolean isRequest =
+        command instanceof ObjectIoTask
+            || command instanceof ObjectBatchTask
             || !(command instanceof ReplicaCommand.Local);
-    if (isAsked && !service.serves()) {
-      refuse(command, Errno.EREMCHG, ELSEWHERE);
-      if (service.isOver()) {
-        end.accept(context.getSelf());
+    if (isRequest && !servingState.serves()) {
+      refuse(command, Errno.EREMCHG, NOT_MASTER_MESSAGE);
+      if (servingState.hasEnded()) {
+        passivate.accept(context.getSelf());
       }
       return Behaviors.same();
     }
     switch (command) {
-      case ObjectTask t -> core.take(new ReplicaRequest.Transfer(t));
-      case BatchTask b ->
-          disk.execute(new BatchExecution(objects, b, service::serves, this::onDisk)::run);
-      case ReplicaCommand.Sync s -> core.take(new ReplicaRequest.Sync(s.soon(), s.replyTo()::tell));
+      case ObjectIoTask t -> core.submit(new ReplicaRequest.ObjectIo(t));
+      case ObjectBatchTask b ->
+          disk.execute(
+              new SmallFileBatchExecutor(objects, b, servingState::serves, this::onDisk)::run);
+      case ReplicaCommand.Sync s ->
+          core.submit(new ReplicaRequest.Sync(s.soon(), s.replyTo()::tell));
       case ReplicaCommand.Truncate t ->
-          core.take(
+          core.submit(
               new ReplicaRequest.Truncate(
                   t.truncateEpoch(), t.sizeBytes(), t.location(), t.replyTo()::tell));
-      case ReplicaCommand.Delete d -> core.take(new ReplicaRequest.Delete(d.replyTo()::tell));
+      case ReplicaCommand.Delete d -> core.submit(new ReplicaRequest.Delete(d.replyTo()::tell));
       case ReplicaCommand.DeleteFiles d -> disk.execute(() -> deleteOthers(d));
-      case ReplicaCommand.Describe d -> core.take(new ReplicaRequest.Describe(d.replyTo()::tell));
+      case ReplicaCommand.Describe d -> core.submit(new ReplicaRequest.Describe(d.replyTo()::tell));
       case ReplicaCommand.FindExtents f
-          when f.checks() && place.isPresent() && objects.residence() instanceof Residence.Gone g ->
-          place.get().elsewhere().check(g.to(), place.get().file(), f);
+          when f.checks()
+              && migrationContext.isPresent()
+              && objects.migrationState() instanceof MigrationState.Migrated g ->
+          migrationContext.get().migrationClient().check(g.to(), migrationContext.get().file(), f);
       case ReplicaCommand.FindExtents f when f.checks() ->
           disk.execute(() -> f.replyTo().tell(check(f.fromObject())));
       case ReplicaCommand.FindExtents f ->
-          core.take(new ReplicaRequest.FindExtents(f.fromObject(), f.replyTo()::tell));
+          core.submit(new ReplicaRequest.FindExtents(f.fromObject(), f.replyTo()::tell));
       case ReplicaCommand.CopyRange c ->
           refuse(c, Errno.EOPNOTSUPP, "server-side copy is not available on this node");
       case ReplicaCommand.Free f -> LOG.warn("event=unknown message={}", f);
-      case ReplicaCommand.Move m -> core.take(new ReplicaRequest.Move(m.to(), m.replyTo()::tell));
+      case ReplicaCommand.Move m -> core.submit(new ReplicaRequest.Move(m.to(), m.replyTo()::tell));
       case ReplicaCommand.Receive r ->
-          core.take(
-              new ReplicaRequest.Receive(
+          core.submit(
+              new ReplicaRequest.PrepareTarget(
                   r.number(), r.truncateEpoch(), r.from(), r.replyTo()::tell));
       case ReplicaCommand.Keep k ->
-          core.take(
-              new ReplicaRequest.Keep(
+          core.submit(
+              new ReplicaRequest.TakeOwnership(
                   k.number(), k.truncateEpoch(), k.places(), k.former(), k.replyTo()::tell));
       case ReplicaCommand.SyncOf s ->
-          core.take(new ReplicaRequest.SyncOf(s.former(), s.replyTo()::tell));
+          core.submit(new ReplicaRequest.SyncOfFormerOsd(s.former(), s.replyTo()::tell));
       case ReplicaCommand.GetSyncedEnd g ->
-          core.take(new ReplicaRequest.GetSyncedEnd(g.replyTo()::tell));
+          core.submit(new ReplicaRequest.GetSyncedEnd(g.replyTo()::tell));
       case ReplicaCommand.CheckCopy c -> refuse(c, Errno.EINVAL, "this is a file, not a segment");
       case ReplicaCommand.Discard d ->
-          core.take(new ReplicaRequest.Discard(d.number(), d.from(), d.replyTo()::tell));
+          core.submit(new ReplicaRequest.Discard(d.number(), d.from(), d.replyTo()::tell));
       case CopyRead r -> core.copyRead();
       case Paced p -> core.paced(p.ticket());
       case Copied c -> core.copied(c.ticket(), c.object(), c.bytes(), c.result());
-      case Answered a -> core.answered(a.ticket(), a.result());
-      case MoveDue d -> core.moveIsDue(Duration.ofMillis(d.waited().millis()));
+      case MigrationReply a -> core.onMigrationReply(a.ticket(), a.result());
+      case MigrationTimer d -> core.onMigrationTimer(Duration.ofMillis(d.waited().millis()));
       case ReadDone d -> core.readDone();
       case CommitDone d -> core.commitDone(d.failure());
-      case Due d -> core.due();
-      case GoOn g -> core.goOn();
+      case CommitTimer d -> core.onTimer();
+      case Resume g -> core.resume();
       case Wake w -> {}
-      case Leave l -> end.accept(context.getSelf());
+      case Passivate l -> passivate.accept(context.getSelf());
       case Stop s -> {
         stopping = true;
         core.stop();
       }
       case ReplicaCommand.Local other -> LOG.warn("event=unknown message={}", other);
     }
-    return stopping && core.isAtRest() ? Behaviors.stopped() : Behaviors.same();
+    return stopping && core.isIdle() ? Behaviors.stopped() : Behaviors.same();
   }
 
   private void onDisk(Duration delay, Runnable work) {
@@ -325,25 +335,25 @@ public final class ReplicaEntity {
   private Result<ReplicaExtents> check(long from) {
     try {
       return Result.ok(objects.check(from));
-    } catch (StoreFailure e) {
+    } catch (ObjectStoreException e) {
       return Result.failed(e.errno(), e.detail());
     }
   }
 
   /** Also called if the entity fails with an exception. */
   private Behavior<ReplicaCommand> stopped() {
-    core.left();
+    core.onStopped();
     return Behaviors.same();
   }
 
   /** Fails a command, if it expects a reply. */
   public static void refuse(ReplicaCommand command, Errno why, String detail) {
-    if (command instanceof BatchTask b) {
+    if (command instanceof ObjectBatchTask b) {
       refuse(b.carrier(), why, detail);
       return;
     }
-    if (command instanceof ObjectTask t) {
-      t.answer().failed(why, detail);
+    if (command instanceof ObjectIoTask t) {
+      t.responder().failed(why, detail);
       return;
     }
     Errno errno = why == Errno.EREMCHG ? Errno.EBUSY : why; // all releases understand EBUSY
@@ -368,31 +378,31 @@ public final class ReplicaEntity {
   }
 
   /** Executes the core's effects. */
-  private record Around(
+  private record ActorEffects(
       ActorContext<ReplicaCommand> context,
       TimerScheduler<ReplicaCommand> timers,
       Executor disk,
-      Service service,
-      Consumer<ActorRef<ReplicaCommand>> end)
-      implements ReplicaCore.Surroundings {
+      ServingState servingState,
+      Consumer<ActorRef<ReplicaCommand>> passivate)
+      implements ReplicaCore.ReplicaEffects {
     @Override
-    public boolean refers(Extract range, Referral reader, Responder answer) {
-      Optional<Reference> elsewhere = service.refer(range, reader);
-      if (elsewhere.isEmpty()) {
+    public boolean tryRedirect(ObjectReadPlan range, Referral reader, ObjectResponder answer) {
+      Optional<ReadRedirect> redirectTarget = servingState.redirect(range, reader);
+      if (redirectTarget.isEmpty()) {
         return false;
       }
       if (answer.begin()) {
-        if (service.serves()) { // the redirected read takes effect at this check
-          answer.failed(Errno.EREMOTE, elsewhere.get().encode());
+        if (servingState.serves()) { // the redirected read takes effect at this check
+          answer.failed(Errno.EREMOTE, redirectTarget.get().encode());
         } else {
-          answer.failed(Errno.EREMCHG, ELSEWHERE);
+          answer.failed(Errno.EREMCHG, NOT_MASTER_MESSAGE);
         }
       }
       return true;
     }
 
     @Override
-    public void read(Extract range, Responder answer) {
+    public void read(ObjectReadPlan range, ObjectResponder answer) {
       ActorRef<ReplicaCommand> self = context.getSelf();
       Runnable read =
           () -> {
@@ -400,101 +410,103 @@ public final class ReplicaEntity {
               if (!answer.begin()) {
                 return; // the client has given up, so skip the disk access
               }
-              MemorySegment scratch = Scratch.ofThisThread().asSlice(0, range.scratchBytes());
+              MemorySegment scratch =
+                  ThreadLocalReadBuffer.ofThisThread().asSlice(0, range.scratchBytes());
               MemorySegment bytes = range.read(scratch);
-              if (service.serves()) {
-                Transfer with = range.answer();
-                answer.read(bytes, with.incarnation(), (int) with.end(), with.rank());
+              if (servingState.serves()) {
+                TransferResult with = range.replyMetadata();
+                answer.read(bytes, with.incarnation(), (int) with.end(), with.sequence());
               } else {
-                answer.failed(Errno.EREMCHG, ELSEWHERE); // a new master may have newer data
+                answer.failed(
+                    Errno.EREMCHG, NOT_MASTER_MESSAGE); // a new master may have newer data
               }
-            } catch (StoreFailure e) {
+            } catch (ObjectStoreException e) {
               answer.failed(e.errno(), e.detail());
             } finally {
               self.tell(new ReadDone());
             }
           };
-      if (range.scratchBytes() <= MAX_CARRIED_READ_BYTES) {
-        CarryingThread.readLast(read, disk);
+      if (range.scratchBytes() <= MAX_INLINE_READ_BYTES) {
+        CallerRunsThread.readInlineOrInPool(read, disk);
       } else {
         disk.execute(read);
       }
     }
 
     @Override
-    public void follow(CompletionStage<Void> commit) {
+    public void watchCommit(CompletionStage<Void> commit) {
       ActorRef<ReplicaCommand> self = context.getSelf();
       var unused = commit.whenComplete((nothing, failure) -> self.tell(new CommitDone(failure)));
     }
 
     @Override
     public void wakeAfter(Duration delay) {
-      timers.startSingleTimer(Due.class, new Due(), delay);
+      timers.startSingleTimer(CommitTimer.class, new CommitTimer(), delay);
     }
 
     @Override
-    public void giveWay() {
-      context.getSelf().tell(new GoOn());
+    public void scheduleResume() {
+      context.getSelf().tell(new Resume());
     }
 
     @Override
     public void failed(Throwable why) {
-      if (isOfTheDisk(why)) { // already logged once for all files
+      if (isStorageFailure(why)) { // already logged once for all files
         LOG.debug("replica={} event=commit-failed", name(context), why);
       } else {
         LOG.error("replica={} event=commit-failed", name(context), why);
       }
-      end.accept(context.getSelf());
+      passivate.accept(context.getSelf());
     }
 
-    private static boolean isOfTheDisk(Throwable why) {
+    private static boolean isStorageFailure(Throwable why) {
       Throwable root =
           why instanceof CompletionException && why.getCause() != null ? why.getCause() : why;
-      return root instanceof StoreFailure
+      return root instanceof ObjectStoreException
           || root instanceof StoreException
           || root instanceof IOException;
     }
 
     @Override
-    public void gaveUp(int objects) {
+    public void unsyncedDataDropped(int objects) {
       LOG.error(
           "replica={} event=unsynced-data-lost objects={} cause=no-room", name(context), objects);
     }
   }
 
   /** Sends migration requests and delivers their results to the entity as messages. */
-  private static final class Ways implements Others {
+  private static final class ActorMigrationTransport implements MigrationTransport {
     /** An entity is passivated after a few minutes without messages. */
-    private static final long AWAKE_NANOS = Duration.ofSeconds(10).toNanos();
+    private static final long KEEP_ALIVE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final ActorRef<ReplicaCommand> self;
     private final TimerScheduler<ReplicaCommand> timers;
     private final Executor disk;
-    private final Place place;
+    private final MigrationContext migrationContext;
     private long wokenAt = System.nanoTime();
 
-    Ways(
+    ActorMigrationTransport(
         ActorContext<ReplicaCommand> context,
         TimerScheduler<ReplicaCommand> timers,
         Executor disk,
-        Place place) {
+        MigrationContext migrationContext) {
       this.self = context.getSelf();
       this.timers = timers;
       this.disk = disk;
-      this.place = place;
+      this.migrationContext = migrationContext;
     }
 
     @Override
-    public void copy(Copy copy) {
-      if (System.nanoTime() - wokenAt > AWAKE_NANOS) {
+    public void copy(ObjectTransfer objectTransfer) {
+      if (System.nanoTime() - wokenAt > KEEP_ALIVE_NANOS) {
         wokenAt = System.nanoTime();
-        place.elsewhere().wake(place.osd(), place.file());
+        migrationContext.migrationClient().wake(migrationContext.osd(), migrationContext.file());
       }
-      place
-          .elsewhere()
+      migrationContext
+          .migrationClient()
           .copy(
-              place.file(),
-              copy,
+              migrationContext.file(),
+              objectTransfer,
               disk,
               () -> self.tell(new CopyRead()),
               (ticket, object, bytes, result) ->
@@ -503,27 +515,31 @@ public final class ReplicaEntity {
 
     @Override
     public void pace(long ticket, long bytes) {
-      var unused = place.elsewhere().pace(bytes).thenRun(() -> self.tell(new Paced(ticket)));
-    }
-
-    @Override
-    public void ask(long ticket, Question question) {
       var unused =
-          place
-              .elsewhere()
-              .ask(place, question)
-              .thenAccept(result -> self.tell(new Answered(ticket, result)));
+          migrationContext
+              .migrationClient()
+              .pace(bytes)
+              .thenRun(() -> self.tell(new Paced(ticket)));
     }
 
     @Override
-    public void passOn(Residence.Gone where, ReplicaRequest request) {
-      place.elsewhere().passOn(where, place.file(), request);
+    public void ask(long ticket, MigrationRequest migrationRequest) {
+      var unused =
+          migrationContext
+              .migrationClient()
+              .ask(migrationContext, migrationRequest)
+              .thenAccept(result -> self.tell(new MigrationReply(ticket, result)));
+    }
+
+    @Override
+    public void forward(MigrationState.Migrated where, ReplicaRequest request) {
+      migrationContext.migrationClient().forward(where, migrationContext.file(), request);
     }
 
     @Override
     public void wakeMoveAfter(Duration delay) {
       timers.startSingleTimer(
-          MoveDue.class, new MoveDue(new TickClock(delay, System::nanoTime)), delay);
+          MigrationTimer.class, new MigrationTimer(new TickClock(delay, System::nanoTime)), delay);
     }
   }
 }

@@ -21,7 +21,7 @@ sealed interface ReplicaRequest {
   void refuse(Errno errno, String detail);
 
   /** A request whose reply is a {@link Result}. */
-  sealed interface Asked<T> extends ReplicaRequest {
+  sealed interface WithResult<T> extends ReplicaRequest {
     Consumer<Result<T>> answer();
 
     @Override
@@ -31,61 +31,63 @@ sealed interface ReplicaRequest {
   }
 
   /** Sends the same reply to all given requests. */
-  static <T> void answer(List<? extends Asked<T>> asked, Result<T> result) {
+  static <T> void answer(List<? extends WithResult<T>> asked, Result<T> result) {
     asked.forEach(a -> a.answer().accept(result));
   }
 
   /** A read or a write. */
-  record Transfer(ObjectTask task) implements ReplicaRequest {
+  record ObjectIo(ObjectIoTask task) implements ReplicaRequest {
     @Override
     public void refuse(Errno errno, String detail) {
-      task.answer().failed(errno, detail);
+      task.responder().failed(errno, detail);
     }
   }
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Sync}. */
-  record Sync(boolean soon, Consumer<Result<Synced>> answer) implements Asked<Synced> {}
+  record Sync(boolean soon, Consumer<Result<Synced>> answer) implements WithResult<Synced> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Truncate}. */
   record Truncate(
       int epoch, long sizeBytes, ReplicaLocation location, Consumer<Result<Done>> answer)
-      implements Asked<Done> {}
+      implements WithResult<Done> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Delete}. */
-  record Delete(Consumer<Result<Done>> answer) implements Asked<Done> {}
+  record Delete(Consumer<Result<Done>> answer) implements WithResult<Done> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Move}. */
   record Move(Optional<OsdId> to, Consumer<Result<MoveStatus>> answer)
-      implements Asked<MoveStatus> {}
+      implements WithResult<MoveStatus> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Receive}. */
-  record Receive(int number, int truncateEpoch, Optional<OsdId> from, Consumer<Result<Done>> answer)
-      implements Asked<Done> {}
+  record PrepareTarget(
+      int number, int truncateEpoch, Optional<OsdId> from, Consumer<Result<Done>> answer)
+      implements WithResult<Done> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Keep}. */
-  record Keep(
+  record TakeOwnership(
       int number,
       int truncateEpoch,
       Tail.Places places,
       List<FormerOsd> former,
       Consumer<Result<Done>> answer)
-      implements Asked<Done> {}
+      implements WithResult<Done> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.SyncOf}. */
-  record SyncOf(OsdId former, Consumer<Result<Synced>> answer) implements Asked<Synced> {}
+  record SyncOfFormerOsd(OsdId former, Consumer<Result<Synced>> answer)
+      implements WithResult<Synced> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.GetSyncedEnd}. */
-  record GetSyncedEnd(Consumer<Result<SyncedEnd>> answer) implements Asked<SyncedEnd> {}
+  record GetSyncedEnd(Consumer<Result<SyncedEnd>> answer) implements WithResult<SyncedEnd> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Discard}. */
   record Discard(int number, Optional<OsdId> from, Consumer<Result<Done>> answer)
-      implements Asked<Done> {}
+      implements WithResult<Done> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Describe}. */
   record Describe(Consumer<Result<ReplicaDescription>> answer)
-      implements Asked<ReplicaDescription> {}
+      implements WithResult<ReplicaDescription> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.FindExtents}. */
   record FindExtents(long fromObject, Consumer<Result<ReplicaExtents>> answer)
-      implements Asked<ReplicaExtents> {}
+      implements WithResult<ReplicaExtents> {}
 }

@@ -1,9 +1,9 @@
 /**
  * Replica sets: OSDs that store the same data. The master of the set's replicated log serves it. It
  * runs an ordinary {@link io.troupe.osd.store.ObjectStore}, whose records go through the log and
- * whose disk writes to all members ({@link io.troupe.osd.set.CopiedDisk}). A block has the same
+ * whose disk writes to all members ({@link io.troupe.osd.set.ReplicatedDisk}). A block has the same
  * segment and offset on every member. Each member keeps its own replica complete: start at {@link
- * io.troupe.osd.set.SetMember}.
+ * io.troupe.osd.set.ReplicaSetMember}.
  */
 @NullMarked
 package io.troupe.osd.set;

@@ -29,12 +29,12 @@ public interface BlockFile extends Closeable {
 
   /** Another member's replica of the segment. */
   @FunctionalInterface
-  interface Copy {
+  interface RemoteReplica {
     /**
      * As {@link BlockFile#read}.
      *
      * @return whether this replica {@linkplain BlockFile#isKnownToHold is known to hold} the range
-     * @throws CopyAwayException if the replica is unreachable
+     * @throws ReplicaUnreachableException if the replica is unreachable
      */
     boolean read(long offset, ByteBuffer into) throws IOException;
   }
@@ -45,12 +45,12 @@ public interface BlockFile extends Closeable {
   }
 
   /** Returns the other replicas, which may have blocks that are bad here. */
-  default List<Copy> copies() {
+  default List<RemoteReplica> copies() {
     return List.of();
   }
 
   /** Writes good data from another replica, to the local disk only. */
-  default void mend(long offset, ByteBuffer good) throws IOException {
+  default void repair(long offset, ByteBuffer good) throws IOException {
     write(offset, good);
   }
 
@@ -69,7 +69,7 @@ public interface BlockFile extends Closeable {
    * As {@link #beginWriteOut}, and also drops the pages that are already written from the page
    * cache.
    */
-  default void letGo(long offset, long length) {
+  default void writeOutAndEvict(long offset, long length) {
     beginWriteOut(offset, length);
   }
 

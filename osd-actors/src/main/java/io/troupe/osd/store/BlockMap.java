@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
  * completely overwritten.
  *
  * <p>Format 2 adds runs of inline blocks, with segment 0xFFFFFFFF. Their bytes are in an {@link
- * InlineBlocks} record, and their checksums cover those bytes. Format 3 adds, after the format
+ * InlineBlockCodec} record, and their checksums cover those bytes. Format 3 adds, after the format
  * byte, the truncate epoch (i32) in which the object was created. It is used for truncated files,
- * so that {@link Cuts} can identify the truncated objects. Format 4 is format 3 for a staged
- * object, in which each inline block has its own record (see {@link Inlining}). In all formats
- * {@link ZeroBlocks} may follow the runs.
+ * so that {@link PendingTruncates} can identify the truncated objects. Format 4 is format 3 for a
+ * staged object, in which each inline block has its own record (see {@link InlineDataPolicy}). In
+ * all formats {@link ZeroBlockBitmap} may follow the runs.
  */
 final class BlockMap {
   static final int BLOCK_BYTES = 4096;
@@ -42,7 +42,7 @@ final class BlockMap {
   private static final int LOST_SEGMENT = 0;
 
   private static final int MAX_BLOCKS = (1 << 20) / BLOCK_BYTES;
-  private static final Runs NOTHING = new Runs();
+  private static final BlockExtentList NOTHING = new BlockExtentList();
   private static final long HOLE = -1;
   private static final long INLINE = Long.MIN_VALUE;
   private static final int HEADER_BYTES = 4 * 24;
@@ -60,7 +60,7 @@ final class BlockMap {
 
   private long[] locations = new long[0];
   private int[] checksums = new int[0];
-  private ZeroBlocks zeroBlocks = ZeroBlocks.NONE;
+  private ZeroBlockBitmap zeroBlockBitmap = ZeroBlockBitmap.NONE;
 
   /**
    * The blocks allocated since the map was last sealed, which the durable index does not reference.
@@ -77,80 +77,80 @@ final class BlockMap {
   private boolean staged;
 
   /** Absent for most maps, which were never staged. */
-  private @Nullable StagedChanges stagedChanges;
+  private @Nullable StagedBlockChanges stagedBlockChanges;
 
   /**
    * The truncate epoch in which the object was created. A write to a truncated object creates a new
    * one.
    */
-  private int begunIn;
+  private int creationEpoch;
 
   /** The blocks of the truncated object that this one replaces, which is still in the index. */
-  private Runs cutOff = NOTHING;
+  private BlockExtentList supersededBlocks = NOTHING;
 
-  private Optional<StoreFailure> doubt = Optional.empty();
+  private Optional<ObjectStoreException> possibleLoss = Optional.empty();
 
   /** Returns the map of a new object. */
-  static BlockMap begin(int truncateEpoch) {
+  static BlockMap create(int truncateEpoch) {
     BlockMap map = new BlockMap();
-    map.begunIn = truncateEpoch;
+    map.creationEpoch = truncateEpoch;
     return map;
   }
 
   /** Returns the map of a new object that replaces a truncated one which is still in the index. */
-  static BlockMap beginOver(BlockMap gone, int truncateEpoch) {
-    BlockMap map = begin(truncateEpoch);
-    map.cutOff = new Runs();
-    gone.addStoredTo(map.cutOff);
-    map.mayHaveInlineRecord = gone.mayHaveInlineRecord;
-    gone.stagedRecords().stream().forEach(map::stagedRecordChanged);
-    map.doubt = gone.doubt; // the index may have lost a later write
+  static BlockMap createReplacing(BlockMap truncated, int truncateEpoch) {
+    BlockMap map = create(truncateEpoch);
+    map.supersededBlocks = new BlockExtentList();
+    truncated.addStoredTo(map.supersededBlocks);
+    map.mayHaveInlineRecord = truncated.mayHaveInlineRecord;
+    truncated.stagedRecords().stream().forEach(map::stagedRecordChanged);
+    map.possibleLoss = truncated.possibleLoss; // the index may have lost a later write
     return map;
   }
 
   /** Records why a hole may hide data that the index has lost. */
-  BlockMap doubt(Optional<StoreFailure> why) {
-    doubt = why;
+  BlockMap withPossibleLoss(Optional<ObjectStoreException> why) {
+    possibleLoss = why;
     return this;
   }
 
   /**
    * Must be called before a hole is read as zeros or the object is changed.
    *
-   * @throws StoreFailure EIO if the index may have lost part of the object
+   * @throws ObjectStoreException EIO if the index may have lost part of the object
    */
-  void requireNoDoubt() throws StoreFailure {
-    if (doubt.isPresent()) {
-      throw doubt.get();
+  void requireNoPossibleLoss() throws ObjectStoreException {
+    if (possibleLoss.isPresent()) {
+      throw possibleLoss.get();
     }
   }
 
-  boolean isInDoubt() {
-    return doubt.isPresent();
+  boolean isPossiblyIncomplete() {
+    return possibleLoss.isPresent();
   }
 
   /**
    * Marks the leading blocks that are not in a segment as lost, and trusts the map from then on.
    */
-  void settleDoubt(int blocks) {
+  void resolvePossibleLoss(int blocks) {
     for (int b = 0; b < blocks; b++) {
       if (!isStored(b)) {
-        lose(b);
+        markLost(b);
       }
     }
-    doubt = Optional.empty();
+    possibleLoss = Optional.empty();
   }
 
   /** Marks the inline blocks as lost, because they may be stale. */
-  void loseInline() {
+  void markInlineLost() {
     for (int b = 0; b < locations.length; b++) {
       if (isInline(b)) {
-        lose(b);
+        markLost(b);
       }
     }
   }
 
-  void lose(int block) {
+  void markLost(int block) {
     set(block, location(LOST_SEGMENT, block), 0);
     fresh[block] = false;
   }
@@ -159,7 +159,7 @@ final class BlockMap {
     return isLost(location(block));
   }
 
-  boolean hasLost() {
+  boolean hasLostBlocks() {
     for (long l : locations) {
       if (l != HOLE && l != INLINE && isLost(l)) {
         return true;
@@ -172,19 +172,19 @@ final class BlockMap {
     return segmentOf(location) == LOST_SEGMENT;
   }
 
-  int begunIn() {
-    return begunIn;
+  int creationEpoch() {
+    return creationEpoch;
   }
 
   /** Whether the index has an object that this one is to replace. */
-  boolean isOverAnother() {
-    return cutOff != NOTHING;
+  boolean replacesTruncatedObject() {
+    return supersededBlocks != NOTHING;
   }
 
   /** Returns, once, the blocks that the first commit of this map frees. */
-  Runs takeCutOff() {
-    Runs taken = cutOff;
-    cutOff = NOTHING;
+  BlockExtentList takeSupersededBlocks() {
+    BlockExtentList taken = supersededBlocks;
+    supersededBlocks = NOTHING;
     return taken;
   }
 
@@ -248,7 +248,7 @@ final class BlockMap {
 
   /** The blocks whose staged record the next commit must write or delete. */
   BitSet changedStagedRecords() {
-    return stagedChanges == null ? new BitSet() : stagedChanges.pending();
+    return stagedBlockChanges == null ? new BitSet() : stagedBlockChanges.pending();
   }
 
   /** All blocks for which the index may have a staged record. */
@@ -263,10 +263,10 @@ final class BlockMap {
   }
 
   private void stagedRecordChanged(int block) {
-    if (stagedChanges == null) {
-      stagedChanges = new StagedChanges();
+    if (stagedBlockChanges == null) {
+      stagedBlockChanges = new StagedBlockChanges();
     }
-    stagedChanges.add(block);
+    stagedBlockChanges.add(block);
   }
 
   /** Releases the bytes and the record of a block that is about to be replaced, if it is inline. */
@@ -291,14 +291,14 @@ final class BlockMap {
 
   /** Checks the bytes that a segment returned for a block. */
   Match verify(int block, MemorySegment bytes) {
-    if (Blocks.checksum(bytes) != checksums[block]) {
+    if (ChecksummedBlockIo.checksum(bytes) != checksums[block]) {
       return Match.NO;
     }
-    if (checksums[block] != ZeroBlocks.CHECKSUM) {
+    if (checksums[block] != ZeroBlockBitmap.CHECKSUM) {
       return Match.YES;
     }
-    boolean isZero = ZeroBlocks.isZero(bytes);
-    return switch (zeroBlocks.kindOf(block)) {
+    boolean isZero = ZeroBlockBitmap.isZero(bytes);
+    return switch (zeroBlockBitmap.kindOf(block)) {
       case ZEROS -> isZero ? Match.YES : Match.NO;
       case DATA -> isZero ? Match.NO : Match.YES;
       case UNKNOWN -> isZero ? Match.UNPROVEN : Match.YES;
@@ -307,12 +307,13 @@ final class BlockMap {
 
   /** Whether a copy that lacks this block would pass its checksum. */
   boolean hasChecksumOfZeros(int block) {
-    return checksums[block] == ZeroBlocks.CHECKSUM;
+    return checksums[block] == ZeroBlockBitmap.CHECKSUM;
   }
 
   /** Whether zeros in the place of this block would be {@link Match#UNPROVEN}. */
   boolean isAmbiguous(int block) {
-    return hasChecksumOfZeros(block) && zeroBlocks.kindOf(block) == ZeroBlocks.Kind.UNKNOWN;
+    return hasChecksumOfZeros(block)
+        && zeroBlockBitmap.kindOf(block) == ZeroBlockBitmap.Kind.UNKNOWN;
   }
 
   boolean isFresh(int block) {
@@ -328,15 +329,15 @@ final class BlockMap {
     BlockMap copy = new BlockMap();
     copy.locations = locations.clone();
     copy.checksums = checksums.clone();
-    copy.zeroBlocks = zeroBlocks;
+    copy.zeroBlockBitmap = zeroBlockBitmap;
     copy.fresh = fresh.clone();
     copy.inline = inline.isEmpty() ? inline : new TreeMap<>(inline);
     copy.mayHaveInlineRecord = mayHaveInlineRecord;
     copy.staged = staged;
     changedStagedRecords().stream().forEach(copy::stagedRecordChanged);
-    copy.begunIn = begunIn;
-    copy.cutOff = cutOff;
-    copy.doubt = doubt;
+    copy.creationEpoch = creationEpoch;
+    copy.supersededBlocks = supersededBlocks;
+    copy.possibleLoss = possibleLoss;
     return copy;
   }
 
@@ -355,10 +356,12 @@ final class BlockMap {
 
   /** Records that these bytes of a whole block were written to a segment. */
   void setStored(int block, long location, MemorySegment bytes) {
-    set(block, location, Blocks.checksum(bytes));
+    set(block, location, ChecksummedBlockIo.checksum(bytes));
     if (hasChecksumOfZeros(block)) {
-      boolean isZero = ZeroBlocks.isZero(bytes);
-      zeroBlocks = zeroBlocks.with(block, isZero ? ZeroBlocks.Kind.ZEROS : ZeroBlocks.Kind.DATA);
+      boolean isZero = ZeroBlockBitmap.isZero(bytes);
+      zeroBlockBitmap =
+          zeroBlockBitmap.with(
+              block, isZero ? ZeroBlockBitmap.Kind.ZEROS : ZeroBlockBitmap.Kind.DATA);
     }
   }
 
@@ -366,11 +369,11 @@ final class BlockMap {
     if (block >= MAX_BLOCKS) {
       throw new IllegalArgumentException("block " + block + " of an object of at most 1 MiB");
     }
-    reach(block + 1);
+    growTo(block + 1);
     dropInline(block);
     locations[block] = location;
     checksums[block] = checksum;
-    zeroBlocks = zeroBlocks.with(block, ZeroBlocks.Kind.UNKNOWN);
+    zeroBlockBitmap = zeroBlockBitmap.with(block, ZeroBlockBitmap.Kind.UNKNOWN);
     fresh[block] = true;
   }
 
@@ -379,13 +382,13 @@ final class BlockMap {
       dropInline(block);
       locations[block] = HOLE;
       checksums[block] = 0;
-      zeroBlocks = zeroBlocks.with(block, ZeroBlocks.Kind.UNKNOWN);
+      zeroBlockBitmap = zeroBlockBitmap.with(block, ZeroBlockBitmap.Kind.UNKNOWN);
       fresh[block] = false;
     }
   }
 
   /** Grows the map to the given number of blocks; new ones are holes. */
-  private void reach(int blocks) {
+  private void growTo(int blocks) {
     int old = locations.length;
     if (blocks > old) {
       locations = Arrays.copyOf(locations, blocks);
@@ -396,14 +399,14 @@ final class BlockMap {
   }
 
   /** Makes a hole of all blocks from this one on. */
-  void cut(int firstBlock) {
+  void truncate(int firstBlock) {
     if (firstBlock < locations.length) {
       for (int b = firstBlock; b < locations.length; b++) {
         dropInline(b);
       }
       locations = Arrays.copyOf(locations, firstBlock);
       checksums = Arrays.copyOf(checksums, firstBlock);
-      zeroBlocks = zeroBlocks.cut(firstBlock);
+      zeroBlockBitmap = zeroBlockBitmap.truncate(firstBlock);
       fresh = Arrays.copyOf(fresh, firstBlock);
     }
   }
@@ -452,20 +455,20 @@ final class BlockMap {
   void seal() {
     mayHaveInlineRecord |= !staged && !inline.isEmpty();
     Arrays.fill(fresh, false);
-    if (stagedChanges != null) {
-      stagedChanges.beginCommit();
+    if (stagedBlockChanges != null) {
+      stagedBlockChanges.beginCommit();
     }
   }
 
   /** The commit for which the map was last sealed has succeeded. */
   void committed() {
-    if (stagedChanges != null) {
-      stagedChanges.committed();
+    if (stagedBlockChanges != null) {
+      stagedBlockChanges.committed();
     }
   }
 
   /** Adds all blocks that are in segments. */
-  void addStoredTo(Runs found) {
+  void addStoredTo(BlockExtentList found) {
     for (long l : locations) {
       if (l != HOLE && l != INLINE && !isLost(l)) {
         found.add(l, 1);
@@ -518,11 +521,14 @@ final class BlockMap {
     boolean isStaged = isStaged();
     ByteBuffer out =
         ByteBuffer.allocate(
-            (withEpoch || isStaged ? 7 : 3) + runs * 12 + blocks * 4 + zeroBlocks.encodedBytes());
+            (withEpoch || isStaged ? 7 : 3)
+                + runs * 12
+                + blocks * 4
+                + zeroBlockBitmap.encodedBytes());
     if (isStaged) {
-      out.put(FORMAT_STAGED).putInt(withEpoch ? begunIn : 0);
+      out.put(FORMAT_STAGED).putInt(withEpoch ? creationEpoch : 0);
     } else if (withEpoch) {
-      out.put(FORMAT_WITH_EPOCH).putInt(begunIn);
+      out.put(FORMAT_WITH_EPOCH).putInt(creationEpoch);
     } else {
       out.put(hasInline() ? FORMAT_WITH_INLINE : FORMAT);
     }
@@ -544,7 +550,7 @@ final class BlockMap {
       }
       i += n;
     }
-    zeroBlocks.encode(out);
+    zeroBlockBitmap.encode(out);
     return out.array();
   }
 
@@ -573,7 +579,7 @@ final class BlockMap {
   }
 
   /** Visits a record's blocks in segments without decoding the whole map. */
-  static void visitStored(ByteBuffer record, Runs.Visitor each) {
+  static void visitStored(ByteBuffer record, BlockExtentList.Visitor each) {
     int ignored =
         visit(
             record,
@@ -588,12 +594,12 @@ final class BlockMap {
   static BlockMap decode(byte[] value) {
     int[] blocks = {0};
     int epoch = visit(ByteBuffer.wrap(value), (first, n, s, b, checksums) -> blocks[0] = first + n);
-    BlockMap map = begin(epoch);
+    BlockMap map = create(epoch);
     map.staged = value[0] == FORMAT_STAGED;
-    map.reach(blocks[0]);
+    map.growTo(blocks[0]);
     ByteBuffer in = ByteBuffer.wrap(value);
     int ignored = visit(in, map::add);
-    map.zeroBlocks = ZeroBlocks.decode(in);
+    map.zeroBlockBitmap = ZeroBlockBitmap.decode(in);
     return map;
   }
 
@@ -608,7 +614,7 @@ final class BlockMap {
 
   /** Adds the bytes from an inline record, and ignores blocks that are not inline in this map. */
   BlockMap with(byte[] inlineRecord) {
-    Map<Integer, byte[]> found = InlineBlocks.decode(inlineRecord);
+    Map<Integer, byte[]> found = InlineBlockCodec.decode(inlineRecord);
     found.keySet().removeIf(b -> !isInline(b));
     if (inline.isEmpty()) {
       inline = found;

@@ -49,7 +49,7 @@ final class BlockMapCache {
     bytes += added.bytes();
     while (bytes > maxBytes) {
       Map.Entry<Key, Entry> eldest = Objects.requireNonNull(entries.pollFirstEntry());
-      left(eldest.getKey(), eldest.getValue());
+      onRemoved(eldest.getKey(), eldest.getValue());
     }
   }
 
@@ -57,11 +57,11 @@ final class BlockMapCache {
     Key key = new Key(file, object);
     Entry removed = entries.remove(key);
     if (removed != null) {
-      left(key, removed);
+      onRemoved(key, removed);
     }
   }
 
-  private void left(Key key, Entry entry) {
+  private void onRemoved(Key key, Entry entry) {
     bytes -= entry.bytes();
     Set<Long> ofFile = Objects.requireNonNull(objects.get(key.file()));
     ofFile.remove(key.object());

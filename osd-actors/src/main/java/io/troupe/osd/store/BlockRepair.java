@@ -1,6 +1,6 @@
 package io.troupe.osd.store;
 
-import io.troupe.actors.carry.CarryingThread;
+import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
@@ -41,48 +41,48 @@ public final class BlockRepair implements AutoCloseable {
 
   /** Tells which ranges of locations need no verification. */
   @FunctionalInterface
-  public interface Known {
+  public interface VerifiedRanges {
     boolean covers(long from, long below);
   }
 
   /** The result for one object. It is final after {@link #finish}. */
   public static final class Outcome {
-    private final BlockIndex.Entry object;
-    private final Set<Peer> unreachable = new HashSet<>();
-    private boolean wasMended;
+    private final ReferencedBlockIndex.Entry object;
+    private final Set<RecoverySource> unreachable = new HashSet<>();
+    private boolean wasRepaired;
     private int missing;
-    private String place = "";
+    private String diskPosition = "";
     private String cause = "";
 
-    private Outcome(BlockIndex.Entry object) {
+    private Outcome(ReferencedBlockIndex.Entry object) {
       this.object = object;
     }
 
-    public BlockIndex.Entry object() {
+    public ReferencedBlockIndex.Entry object() {
       return object;
     }
 
     /** The peers that may have blocks which are still missing. */
-    public Set<Peer> unreachable() {
+    public Set<RecoverySource> unreachable() {
       return unreachable;
     }
 
     /** Whether such a peer is expected to return. */
     public boolean mustWait() {
-      return unreachable.stream().anyMatch(peer -> !peer.isGone());
+      return unreachable.stream().anyMatch(recoverySource -> !recoverySource.isLost());
     }
 
     /** Whether a block was repaired that the copy should have had. */
-    boolean wasMended() {
-      return wasMended;
+    boolean wasRepaired() {
+      return wasRepaired;
     }
 
     int missing() {
       return missing;
     }
 
-    String place() {
-      return place;
+    String diskPosition() {
+      return diskPosition;
     }
 
     String cause() {
@@ -91,7 +91,7 @@ public final class BlockRepair implements AutoCloseable {
   }
 
   /** Blocks that are adjacent both in their object and in a segment. */
-  private record Run(Outcome outcome, BlockMap map, int first, int blocks) {
+  private record BlockRun(Outcome outcome, BlockMap map, int first, int blocks) {
     int segment() {
       return BlockMap.segmentOf(map.location(first));
     }
@@ -108,8 +108,8 @@ public final class BlockRepair implements AutoCloseable {
       return map.location(first) + blocks;
     }
 
-    Run part(int from, int count) {
-      return new Run(outcome, map, first + from, count);
+    BlockRun part(int from, int count) {
+      return new BlockRun(outcome, map, first + from, count);
     }
 
     boolean isAmbiguous() {
@@ -118,14 +118,15 @@ public final class BlockRepair implements AutoCloseable {
   }
 
   /** A read from a peer, with whether the peer was complete before it. */
-  private record Fetch(Peer peer, boolean isComplete, CompletableFuture<Void> done) {}
+  private record Fetch(
+      RecoverySource recoverySource, boolean isComplete, CompletableFuture<Void> done) {}
 
-  private final StoredCopy copy;
+  private final ReplicaRepairContext copy;
   private final long completeTo;
   private final Map<Integer, BlockFile> files = new TreeMap<>();
   private final Set<Integer> written = new HashSet<>();
   private final List<Outcome> outcomes = new ArrayList<>();
-  private final List<Run> bad = new ArrayList<>();
+  private final List<BlockRun> bad = new ArrayList<>();
 
   /** Peers that did not answer. Each further attempt would cost another timeout. */
   private final Set<NodeId> silent = new HashSet<>();
@@ -145,7 +146,7 @@ public final class BlockRepair implements AutoCloseable {
    *
    * @param completeTo the copy is known to have received all blocks below this location
    */
-  public BlockRepair(StoredCopy copy, long completeTo) {
+  public BlockRepair(ReplicaRepairContext copy, long completeTo) {
     this.copy = copy;
     this.completeTo = completeTo;
   }
@@ -156,7 +157,9 @@ public final class BlockRepair implements AutoCloseable {
   }
 
   /** Examines the blocks of an object that lie in a range of locations. */
-  public void add(BlockIndex.Entry object, long from, long below, Known known) throws IOException {
+  public void add(
+      ReferencedBlockIndex.Entry object, long from, long below, VerifiedRanges verifiedRanges)
+      throws IOException {
     Outcome outcome = new Outcome(object);
     outcomes.add(outcome);
     BlockMap map = BlockMap.decode(object.value());
@@ -166,17 +169,18 @@ public final class BlockRepair implements AutoCloseable {
         b++;
         continue;
       }
-      Run run = new Run(outcome, map, b, map.run(b, (int) Math.min(map.blocks() - b, below - at)));
-      if (!known.covers(at, run.end())) {
+      BlockRun run =
+          new BlockRun(outcome, map, b, map.run(b, (int) Math.min(map.blocks() - b, below - at)));
+      if (!verifiedRanges.covers(at, run.end())) {
         examine(run);
       }
       b += run.blocks();
     }
   }
 
-  private void examine(Run run) throws IOException {
+  private void examine(BlockRun run) throws IOException {
     bytes += run.bytes();
-    BlockRecovery recovery = recoveryOf(run);
+    ReplicaBlockAssembler recovery = recoveryOf(run);
     if (readLocal(run, recovery).isEmpty() && recovery.isDone()) {
       return;
     }
@@ -187,9 +191,9 @@ public final class BlockRepair implements AutoCloseable {
     badBytes += run.bytes();
   }
 
-  private BlockRecovery recoveryOf(Run run) {
+  private ReplicaBlockAssembler recoveryOf(BlockRun run) {
     local = grown(local, confined, run.bytes());
-    return new BlockRecovery(run.map(), run.first(), local.asSlice(0, run.bytes()));
+    return new ReplicaBlockAssembler(run.map(), run.first(), local.asSlice(0, run.bytes()));
   }
 
   private static MemorySegment grown(MemorySegment memory, Arena arena, int bytes) {
@@ -203,13 +207,14 @@ public final class BlockRepair implements AutoCloseable {
    *
    * @return the error, if the disk cannot read the run
    */
-  private Optional<String> readLocal(Run run, BlockRecovery recovery) throws IOException {
+  private Optional<String> readLocal(BlockRun run, ReplicaBlockAssembler recovery)
+      throws IOException {
     MemorySegment into = local.asSlice(0, run.bytes());
     Optional<BlockFile> file = existing(run.segment());
     try {
       if (file.isPresent()) {
         file.get().readFromDisk(run.offset(), into.asByteBuffer());
-      } else if (copy.disk().hasCopies()) {
+      } else if (copy.disk().isReplicated()) {
         into.fill((byte) 0);
       } else {
         return Optional.of("there is no segment " + run.segment());
@@ -240,19 +245,20 @@ public final class BlockRepair implements AutoCloseable {
       shared = Arena.ofShared();
     }
     window = grown(window, shared, badBytes);
-    List<Peer> peers = new ArrayList<>(copy.role().peers());
-    peers.sort(Comparator.comparing(peer -> silent.contains(peer.node())));
+    List<RecoverySource> peers = new ArrayList<>(copy.role().peers());
+    peers.sort(Comparator.comparing(recoverySource -> silent.contains(recoverySource.node())));
     List<Optional<Fetch>> fetches = new ArrayList<>();
     try {
       long at = 0;
-      for (Run run : bad) {
+      for (BlockRun run : bad) {
         MemorySegment into = window.asSlice(at, run.bytes());
-        fetches.add(peers.stream().findFirst().map(peer -> fetch(peer, run, into)));
+        fetches.add(
+            peers.stream().findFirst().map(recoverySource -> fetch(recoverySource, run, into)));
         at += run.bytes();
       }
       at = 0;
       for (int i = 0; i < bad.size(); i++) {
-        Run run = bad.get(i);
+        BlockRun run = bad.get(i);
         repair(run, peers, fetches.get(i), window.asSlice(at, run.bytes()));
         at += run.bytes();
       }
@@ -264,42 +270,46 @@ public final class BlockRepair implements AutoCloseable {
     badBytes = 0;
   }
 
-  private Fetch fetch(Peer peer, Run run, MemorySegment into) {
-    if (silent.contains(peer.node())) {
-      return new Fetch(peer, false, CompletableFuture.failedFuture(new TimeoutException()));
+  private Fetch fetch(RecoverySource recoverySource, BlockRun run, MemorySegment into) {
+    if (silent.contains(recoverySource.node())) {
+      return new Fetch(
+          recoverySource, false, CompletableFuture.failedFuture(new TimeoutException()));
     }
     // Asked first: a peer that completes during the read may still have returned a hole.
-    boolean isComplete = run.isAmbiguous() && peer.holds(run.end());
+    boolean isComplete = run.isAmbiguous() && recoverySource.holds(run.end());
     return new Fetch(
-        peer, isComplete, peer.read(run.segment(), run.offset(), into).toCompletableFuture());
+        recoverySource,
+        isComplete,
+        recoverySource.read(run.segment(), run.offset(), into).toCompletableFuture());
   }
 
   /** Returns whether the bytes have arrived. */
   private boolean await(Fetch fetch) {
-    CarryingThread.beforeWaiting();
+    CallerRunsThread.beforeWaiting();
     try {
       fetch.done().join();
       return true;
     } catch (CompletionException e) {
       if (!(e.getCause() instanceof FsException f && f.errno() == Errno.EIO)) {
-        silent.add(fetch.peer().node());
+        silent.add(fetch.recoverySource().node());
       }
       return false;
     }
   }
 
-  private void repair(Run run, List<Peer> peers, Optional<Fetch> first, MemorySegment remote)
+  private void repair(
+      BlockRun run, List<RecoverySource> peers, Optional<Fetch> first, MemorySegment remote)
       throws IOException {
-    BlockRecovery recovery = recoveryOf(run);
+    ReplicaBlockAssembler recovery = recoveryOf(run);
     Optional<String> error = readLocal(run, recovery);
     boolean hasReadError = error.isPresent();
-    List<Peer> unreachable = new ArrayList<>();
+    List<RecoverySource> unreachable = new ArrayList<>();
     for (int i = 0; i < peers.size() && !recovery.isDone(); i++) {
       Fetch fetch = i == 0 && first.isPresent() ? first.get() : fetch(peers.get(i), run, remote);
       if (await(fetch)) {
         recovery.addRemote(remote, fetch.isComplete());
-      } else if (silent.contains(fetch.peer().node())) {
-        unreachable.add(fetch.peer());
+      } else if (silent.contains(fetch.recoverySource().node())) {
+        unreachable.add(fetch.recoverySource());
       } else {
         hasReadError = true;
       }
@@ -315,7 +325,8 @@ public final class BlockRepair implements AutoCloseable {
   }
 
   /** Blocks that were freed meanwhile are neither written back nor missed. */
-  private void apply(Run run, BlockRecovery recovery, List<Peer> unreachable, String cause)
+  private void apply(
+      BlockRun run, ReplicaBlockAssembler recovery, List<RecoverySource> unreachable, String cause)
       throws IOException {
     Outcome outcome = run.outcome();
     BitSet repaired = stillReferenced(run);
@@ -324,27 +335,27 @@ public final class BlockRepair implements AutoCloseable {
     missing.and(recovery.unsettled());
     for (int k = repaired.nextSetBit(0); k >= 0; ) {
       int end = repaired.nextClearBit(k);
-      Run part = run.part(k, end - k);
+      BlockRun part = run.part(k, end - k);
       write(part, local.asSlice((long) k * BLOCK, part.bytes()));
       k = repaired.nextSetBit(end);
     }
     int firstBad = (missing.isEmpty() ? repaired : missing).nextSetBit(0);
     if (firstBad >= 0 && outcome.missing == 0) {
       BlockFile file = files.get(run.segment());
-      outcome.place =
+      outcome.diskPosition =
           file == null
               ? ""
               : "segment=" + file.name() + " offset=" + run.part(firstBad, 1).offset();
       outcome.cause = cause;
     }
-    outcome.wasMended |= !repaired.isEmpty() && run.end() <= completeTo;
+    outcome.wasRepaired |= !repaired.isEmpty() && run.end() <= completeTo;
     outcome.missing += missing.cardinality();
     if (!missing.isEmpty()) {
       outcome.unreachable.addAll(unreachable);
     }
   }
 
-  private BitSet stillReferenced(Run run) {
+  private BitSet stillReferenced(BlockRun run) {
     Optional<BlockMap> now =
         copy.index().get(run.outcome().object().key()).map(e -> BlockMap.decode(e.value()));
     BitSet referenced = new BitSet();
@@ -354,10 +365,10 @@ public final class BlockRepair implements AutoCloseable {
     return referenced;
   }
 
-  private void write(Run run, MemorySegment good) throws IOException {
+  private void write(BlockRun run, MemorySegment good) throws IOException {
     try {
       copy.space().claim(run.bytes());
-    } catch (StoreFailure e) {
+    } catch (ObjectStoreException e) {
       throw new IOException(e.detail(), e);
     }
     BlockFile file = files.get(run.segment());

@@ -19,35 +19,39 @@ final class BlockWriter {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
 
   /** Consecutive whole blocks of an object. */
-  private record Piece(int first, MemorySegment bytes) {
+  private record AlignedChunk(int first, MemorySegment bytes) {
     int blocks() {
       return (int) (bytes.byteSize() / BLOCK);
     }
   }
 
   /** New blocks of an object, with their location. */
-  private record Placed(int first, Segments.Extent extent, MemorySegment bytes) {}
+  private record AllocatedChunk(int first, SegmentAllocator.Extent extent, MemorySegment bytes) {}
 
   private final ObjectStore store;
-  private final Blocks blocks;
-  private final ObjectMaps maps;
-  private final Inlining inlining;
+  private final ChecksummedBlockIo checksummedBlockIo;
+  private final DirtyBlockMapTracker maps;
+  private final InlineDataPolicy inlineDataPolicy;
 
   /** The reason why the in-memory state must not be committed. */
-  private Optional<StoreFailure> damage = Optional.empty();
+  private Optional<ObjectStoreException> damage = Optional.empty();
 
-  BlockWriter(ObjectStore store, Blocks blocks, ObjectMaps maps, Inlining inlining) {
+  BlockWriter(
+      ObjectStore store,
+      ChecksummedBlockIo checksummedBlockIo,
+      DirtyBlockMapTracker maps,
+      InlineDataPolicy inlineDataPolicy) {
     this.store = store;
-    this.blocks = blocks;
+    this.checksummedBlockIo = checksummedBlockIo;
     this.maps = maps;
-    this.inlining = inlining;
+    this.inlineDataPolicy = inlineDataPolicy;
   }
 
   /**
    * Returns the failure that left blocks with neither their acknowledged nor their new data, if
    * any.
    */
-  Optional<StoreFailure> damage() {
+  Optional<ObjectStoreException> damage() {
     return damage;
   }
 
@@ -59,19 +63,19 @@ final class BlockWriter {
   /**
    * Writes a range.
    *
-   * @throws StoreFailure ENOSPC, which leaves the range unchanged, or EIO
+   * @throws ObjectStoreException ENOSPC, which leaves the range unchanged, or EIO
    */
-  void write(long object, int offset, MemorySegment data) throws StoreFailure {
+  void write(long object, int offset, MemorySegment data) throws ObjectStoreException {
     BlockMap map = maps.get(object);
-    map.requireNoDoubt();
+    map.requireNoPossibleLoss();
     int length = (int) data.byteSize();
     int first = offset / BLOCK;
     int last = (offset + length - 1) / BLOCK;
     try (Arena arena = Arena.ofConfined()) {
-      if (inlining.accepts(object, map, first, last)) {
-        inlining.beforeWrite(map);
+      if (inlineDataPolicy.accepts(object, map, first, last)) {
+        inlineDataPolicy.beforeWrite(map);
         writeInline(object, map, pieces(arena, object, map, offset, data));
-        inlining.stageIfNeeded(object, map);
+        inlineDataPolicy.stageIfNeeded(object, map);
         return;
       }
       moveToSegments(object, map);
@@ -86,14 +90,15 @@ final class BlockWriter {
    * in the index, where it is just as durable, until it is written again.
    */
   void destage() {
-    for (long object : inlining.takeStaged()) {
+    for (long object : inlineDataPolicy.takeStaged()) {
       try {
         BlockMap map = maps.get(object);
         if (map.isStaged()) {
           moveToSegments(object, map);
         }
-      } catch (StoreFailure e) {
-        LOG.debug("{} event=not-destaged cause=\"{}\"", blocks.name(object), e.getMessage());
+      } catch (ObjectStoreException e) {
+        LOG.debug(
+            "{} event=not-destaged cause=\"{}\"", checksummedBlockIo.name(object), e.getMessage());
       }
     }
   }
@@ -101,16 +106,16 @@ final class BlockWriter {
   /**
    * Zeroes a range. Blocks without other data become holes, and the next commit frees them.
    *
-   * @throws StoreFailure ENOSPC or EIO, which leave part of the range unchanged
+   * @throws ObjectStoreException ENOSPC or EIO, which leave part of the range unchanged
    */
-  void punch(long object, int offset, int length) throws StoreFailure {
+  void punch(long object, int offset, int length) throws ObjectStoreException {
     BlockMap map = maps.get(object);
-    map.requireNoDoubt();
+    map.requireNoPossibleLoss();
     maps.changed(object, map); // even for a hole, so that the commit records the punch
     int end = offset + length;
     for (int at = offset; at < end; ) {
       int next = Math.min(end, (at / BLOCK + 1) * BLOCK);
-      if (next - at < BLOCK && !map.isHole(at / BLOCK) && hasMore(object, map, at, next)) {
+      if (next - at < BLOCK && !map.isHole(at / BLOCK) && hasDataOutside(object, map, at, next)) {
         write(object, at, MemorySegment.ofArray(new byte[next - at]));
       } else {
         makeHole(map, at / BLOCK);
@@ -120,39 +125,41 @@ final class BlockWriter {
   }
 
   /** Lets the blocks of a range read as EIO until they are overwritten. */
-  void markLost(long object, int offset, int length) throws StoreFailure {
+  void markLost(long object, int offset, int length) throws ObjectStoreException {
     BlockMap map = maps.get(object);
-    map.requireNoDoubt();
+    map.requireNoPossibleLoss();
     maps.changed(object, map);
     for (int block = offset / BLOCK; block * BLOCK < offset + length; block++) {
       makeHole(map, block);
-      map.lose(block);
+      map.markLost(block);
     }
   }
 
   /** Whether a block has anything but zeros outside of a range. */
-  private boolean hasMore(long object, BlockMap map, int from, int end) throws StoreFailure {
+  private boolean hasDataOutside(long object, BlockMap map, int from, int end)
+      throws ObjectStoreException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment whole = arena.allocate(BLOCK, BLOCK);
-      blocks.read(object, map, from / BLOCK, 1, whole);
+      checksummedBlockIo.read(object, map, from / BLOCK, 1, whole);
       whole.asSlice(from % BLOCK, end - from).fill((byte) 0);
-      return !ZeroBlocks.isZero(whole);
+      return !ZeroBlockBitmap.isZero(whole);
     }
   }
 
   private void makeHole(BlockMap map, int block) {
     if (map.isStored(block)) {
       maps.replaced(map.location(block));
-    } else if (Inlining.isUnsynced(map, block)) {
-      inlining.removed();
+    } else if (InlineDataPolicy.isUnsynced(map, block)) {
+      inlineDataPolicy.removed();
     }
     map.makeHole(block);
   }
 
   /** Splits a range into whole blocks, and reads the uncovered parts of the first and last one. */
-  private List<Piece> pieces(Arena arena, long object, BlockMap map, int offset, MemorySegment data)
-      throws StoreFailure {
-    List<Piece> pieces = new ArrayList<>(3);
+  private List<AlignedChunk> pieces(
+      Arena arena, long object, BlockMap map, int offset, MemorySegment data)
+      throws ObjectStoreException {
+    List<AlignedChunk> pieces = new ArrayList<>(3);
     long length = data.byteSize();
     for (long done = 0; done < length; ) {
       int block = (int) ((offset + done) / BLOCK);
@@ -160,31 +167,32 @@ final class BlockWriter {
       long n = Math.min(BLOCK - from, length - done);
       if (n == BLOCK) {
         n = (length - done) / BLOCK * BLOCK;
-        pieces.add(new Piece(block, data.asSlice(done, n)));
+        pieces.add(new AlignedChunk(block, data.asSlice(done, n)));
       } else {
         MemorySegment whole = arena.allocate(BLOCK, BLOCK);
-        blocks.read(object, map, block, 1, whole);
+        checksummedBlockIo.read(object, map, block, 1, whole);
         MemorySegment.copy(data, done, whole, from, n);
-        pieces.add(new Piece(block, whole));
+        pieces.add(new AlignedChunk(block, whole));
       }
       done += n;
     }
     return pieces;
   }
 
-  private void writeInline(long object, BlockMap map, List<Piece> pieces) throws StoreFailure {
+  private void writeInline(long object, BlockMap map, List<AlignedChunk> pieces)
+      throws ObjectStoreException {
     int more = 0;
-    for (Piece p : pieces) {
+    for (AlignedChunk p : pieces) {
       for (int i = 0; i < p.blocks(); i++) {
-        more += Inlining.isUnsynced(map, p.first() + i) ? 0 : 1;
+        more += InlineDataPolicy.isUnsynced(map, p.first() + i) ? 0 : 1;
       }
     }
     if (more > 0) {
       store.space().claim((long) more * BLOCK);
-      inlining.added(more);
+      inlineDataPolicy.added(more);
     }
     maps.changed(object, map);
-    for (Piece p : pieces) {
+    for (AlignedChunk p : pieces) {
       for (int i = 0; i < p.blocks(); i++) {
         if (map.isStored(p.first() + i)) {
           maps.replaced(map.location(p.first() + i));
@@ -195,15 +203,15 @@ final class BlockWriter {
   }
 
   private static void setInline(BlockMap map, int block, MemorySegment whole, int length) {
-    byte[] bytes = InlineBlocks.withoutZerosAtEnd(whole.toArray(ValueLayout.JAVA_BYTE), length);
-    map.setInline(block, bytes, Blocks.checksum(bytes));
+    byte[] bytes = InlineBlockCodec.trimTrailingZeros(whole.toArray(ValueLayout.JAVA_BYTE), length);
+    map.setInline(block, bytes, ChecksummedBlockIo.checksum(bytes));
   }
 
   /**
    * Moves an object's inline blocks to a segment, which keeps inline data small. They are written
    * together, since each segment write may go to several disks.
    */
-  private void moveToSegments(long object, BlockMap map) throws StoreFailure {
+  private void moveToSegments(long object, BlockMap map) throws ObjectStoreException {
     List<Integer> inline = List.copyOf(map.inlineBlocks().keySet());
     if (inline.isEmpty()) {
       return;
@@ -211,16 +219,17 @@ final class BlockWriter {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment all = arena.allocate((long) inline.size() * BLOCK, BLOCK);
       for (int i = 0; i < inline.size(); i++) {
-        blocks.read(object, map, inline.get(i), 1, all.asSlice((long) i * BLOCK, BLOCK));
+        checksummedBlockIo.read(
+            object, map, inline.get(i), 1, all.asSlice((long) i * BLOCK, BLOCK));
       }
       for (int moved = 0; moved < inline.size(); ) {
-        Segments.Extent e = blocks.append(all.asSlice((long) moved * BLOCK));
-        inlining.appended();
+        SegmentAllocator.Extent e = checksummedBlockIo.append(all.asSlice((long) moved * BLOCK));
+        inlineDataPolicy.appended();
         maps.changed(object, map);
         for (int k = 0; k < e.blocks(); k++, moved++) {
           int block = inline.get(moved);
-          if (Inlining.isUnsynced(map, block)) {
-            inlining.removed();
+          if (InlineDataPolicy.isUnsynced(map, block)) {
+            inlineDataPolicy.removed();
           }
           MemorySegment whole = all.asSlice((long) moved * BLOCK, BLOCK);
           map.setStored(block, e.location(k), whole);
@@ -230,10 +239,11 @@ final class BlockWriter {
   }
 
   /** Writes new blocks before it overwrites any, so that ENOSPC leaves the object unchanged. */
-  private void store(long object, BlockMap map, List<Piece> pieces) throws StoreFailure {
-    List<Placed> placed = new ArrayList<>(pieces.size());
+  private void store(long object, BlockMap map, List<AlignedChunk> pieces)
+      throws ObjectStoreException {
+    List<AllocatedChunk> placed = new ArrayList<>(pieces.size());
     try {
-      for (Piece p : pieces) {
+      for (AlignedChunk p : pieces) {
         for (int i = 0; i < p.blocks(); ) {
           int n = run(map, p, i);
           if (isInPlace(map, p.first() + i)) {
@@ -241,12 +251,12 @@ final class BlockWriter {
             continue;
           }
           MemorySegment part = p.bytes().asSlice((long) i * BLOCK, (long) n * BLOCK);
-          Segments.Extent e = blocks.append(part);
-          placed.add(new Placed(p.first() + i, e, part));
+          SegmentAllocator.Extent e = checksummedBlockIo.append(part);
+          placed.add(new AllocatedChunk(p.first() + i, e, part));
           i += e.blocks();
         }
       }
-      for (Piece p : pieces) {
+      for (AlignedChunk p : pieces) {
         for (int i = 0; i < p.blocks(); ) {
           int n = run(map, p, i);
           if (isInPlace(map, p.first() + i)) {
@@ -255,17 +265,17 @@ final class BlockWriter {
           i += n;
         }
       }
-    } catch (StoreFailure e) {
-      Runs unused = new Runs();
+    } catch (ObjectStoreException e) {
+      BlockExtentList unused = new BlockExtentList();
       placed.forEach(b -> unused.add(b.extent().location(0), b.extent().blocks()));
       store.segments().free(unused);
       throw e;
     }
     if (!placed.isEmpty()) {
-      inlining.appended();
+      inlineDataPolicy.appended();
       maps.changed(object, map);
     }
-    for (Placed b : placed) {
+    for (AllocatedChunk b : placed) {
       for (int k = 0; k < b.extent().blocks(); k++) {
         if (map.isStored(b.first() + k)) {
           maps.replaced(map.location(b.first() + k));
@@ -283,7 +293,7 @@ final class BlockWriter {
   /**
    * Counts the consecutive blocks of a chunk that are all new, or can be overwritten in one write.
    */
-  private int run(BlockMap map, Piece p, int from) {
+  private int run(BlockMap map, AlignedChunk p, int from) {
     int block = p.first() + from;
     boolean inPlace = isInPlace(map, block);
     int n = 1;
@@ -298,17 +308,18 @@ final class BlockWriter {
   /**
    * Overwrites blocks in place. After a failure their data is undefined, and must not be synced.
    */
-  private void overwrite(long object, BlockMap map, Piece p, int from, int n) throws StoreFailure {
+  private void overwrite(long object, BlockMap map, AlignedChunk p, int from, int n)
+      throws ObjectStoreException {
     int first = p.first() + from;
     long location = map.location(first);
     MemorySegment part = p.bytes().asSlice((long) from * BLOCK, (long) n * BLOCK);
     try {
-      blocks.overwrite(location, part);
-    } catch (StoreFailure e) {
+      checksummedBlockIo.overwrite(location, part);
+    } catch (ObjectStoreException e) {
       // A copy-on-write file system may report ENOSPC here, but callers take that to mean no
       // change.
-      StoreFailure damaged =
-          new StoreFailure(Errno.EIO, "unsynced blocks are damaged: " + e.detail(), e);
+      ObjectStoreException damaged =
+          new ObjectStoreException(Errno.EIO, "unsynced blocks are damaged: " + e.detail(), e);
       damage = Optional.of(damaged);
       throw damaged;
     }
@@ -324,36 +335,37 @@ final class BlockWriter {
    * as lost instead of failing the truncate, since the file accepts no writes until it has
    * succeeded.
    *
-   * @throws StoreFailure if the last block is temporarily unreadable
+   * @throws ObjectStoreException if the last block is temporarily unreadable
    */
-  BlockMap cut(long object, BlockMap whole, int keptBytes, Runs freed) throws StoreFailure {
+  BlockMap truncate(long object, BlockMap whole, int keptBytes, BlockExtentList freed)
+      throws ObjectStoreException {
     BlockMap map = whole.copy();
     int keptBlocks = Math.ceilDiv(keptBytes, BLOCK);
-    if (map.isInDoubt()) {
-      map.settleDoubt(keptBlocks);
+    if (map.isPossiblyIncomplete()) {
+      map.resolvePossibleLoss(keptBlocks);
     }
     for (int b = keptBlocks; b < map.blocks(); b++) {
       if (map.isStored(b)) {
         freed.add(map.location(b), 1);
       }
     }
-    map.cut(keptBlocks);
+    map.truncate(keptBlocks);
     int inLast = keptBytes % BLOCK;
     int lastBlock = keptBlocks - 1;
     if (inLast != 0 && !map.isHole(lastBlock) && !map.isLost(lastBlock)) {
       long stored = map.isStored(lastBlock) ? map.location(lastBlock) : -1;
       try (Arena arena = Arena.ofConfined()) {
         MemorySegment last = arena.allocate(BLOCK, BLOCK);
-        blocks.read(object, map, lastBlock, 1, last);
-        if (ZeroBlocks.isZero(last.asSlice(inLast))) {
+        checksummedBlockIo.read(object, map, lastBlock, 1, last);
+        if (ZeroBlockBitmap.isZero(last.asSlice(inLast))) {
           return map;
         }
         setInline(map, lastBlock, last, inLast);
-      } catch (StoreFailure e) {
+      } catch (ObjectStoreException e) {
         if (!e.isDamage()) {
           throw e;
         }
-        map.lose(lastBlock);
+        map.markLost(lastBlock);
       }
       if (stored >= 0) {
         freed.add(stored, 1);

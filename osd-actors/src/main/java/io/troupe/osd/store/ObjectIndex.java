@@ -17,15 +17,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The durable index of block maps and file records. {@link ObjectKeys} defines the keys, and {@link
- * BlockMap}, {@link InlineBlocks} and {@link FileRecord} the values. A file's {@link CommitNote} is
- * stored as the inline record of the pseudo-object {@link #NOTE}. Thread-safe.
+ * The durable index of block maps and file records. {@link ObjectIndexKeys} defines the keys, and
+ * {@link BlockMap}, {@link InlineBlockCodec} and {@link FileIndexRecord} the values. A file's
+ * {@link FileCommitRecord} is stored as the inline record of the pseudo-object {@link
+ * #COMMIT_RECORD_OBJECT}. Thread-safe.
  */
 final class ObjectIndex {
   /** No file has such an object. */
-  static final long NOTE = -1;
+  static final long COMMIT_RECORD_OBJECT = -1;
 
-  private final Records records;
+  private final IndexRecordStore indexRecordStore;
   private final Index objects;
   private final Index inline;
   private final Index files;
@@ -34,11 +35,11 @@ final class ObjectIndex {
    * A second copy of the records of files with a pending purge or migration. A repair rarely has to
    * discard both tables.
    */
-  private final Index cuts;
+  private final Index pendingWork;
 
   private final Index deleted;
-  private final Losses losses;
-  private final DiskFaults faults;
+  private final IndexLossHistory indexLossHistory;
+  private final DiskFaultReporter faults;
 
   /**
    * Incremented when a commit that stores an object ends, with any outcome, before its caller is
@@ -46,24 +47,27 @@ final class ObjectIndex {
    */
   private final AtomicLong puts = new AtomicLong();
 
-  ObjectIndex(Records records, Losses losses, DiskFaults faults) {
-    this.records = records;
-    this.objects = records.index(BlockIndex.OBJECTS);
-    this.inline = records.index("osd.inline");
-    this.files = records.index("osd.file");
-    this.cuts = records.index("osd.cut");
-    this.deleted = records.index("osd.deleted");
-    this.losses = losses;
+  ObjectIndex(
+      IndexRecordStore indexRecordStore,
+      IndexLossHistory indexLossHistory,
+      DiskFaultReporter faults) {
+    this.indexRecordStore = indexRecordStore;
+    this.objects = indexRecordStore.index(ReferencedBlockIndex.OBJECTS);
+    this.inline = indexRecordStore.index("osd.inline");
+    this.files = indexRecordStore.index("osd.file");
+    this.pendingWork = indexRecordStore.index("osd.cut");
+    this.deleted = indexRecordStore.index("osd.deleted");
+    this.indexLossHistory = indexLossHistory;
     this.faults = faults;
   }
 
   /** An object as the index has it, without its inline blocks. */
-  record Stored(long object, BlockMap map) {}
+  record IndexedObject(long object, BlockMap map) {}
 
   /** Whether the index has no object and no file record. */
-  static boolean isEmpty(Records records) {
+  static boolean isEmpty(IndexRecordStore indexRecordStore) {
     for (String name : List.of("osd.object", "osd.file")) {
-      try (Cursor c = records.cursor(records.index(name), KeyRange.all())) {
+      try (Cursor c = indexRecordStore.cursor(indexRecordStore.index(name), KeyRange.all())) {
         if (c.next()) {
           return false;
         }
@@ -73,11 +77,11 @@ final class ObjectIndex {
   }
 
   /** Scans all objects for the highest inodes. */
-  static Marks files(Records records) {
-    Marks marks = new Marks();
-    try (Cursor c = records.cursor(records.index("osd.object"), KeyRange.all())) {
+  static InodeHighWaterMarks files(IndexRecordStore indexRecordStore) {
+    InodeHighWaterMarks marks = new InodeHighWaterMarks();
+    try (Cursor c = indexRecordStore.cursor(indexRecordStore.index("osd.object"), KeyRange.all())) {
       while (c.next()) {
-        FileId file = ObjectKeys.fileIn(c.key());
+        FileId file = ObjectIndexKeys.fileIn(c.key());
         marks.raise(file.partition(), file.inode());
       }
     }
@@ -85,23 +89,27 @@ final class ObjectIndex {
   }
 
   /** Returns a file's record, without the claims that a later loss has invalidated. */
-  FileRecord file(FileId file) throws StoreFailure {
+  FileIndexRecord file(FileId file) throws ObjectStoreException {
     try {
-      byte[] key = ObjectKeys.file(file);
+      byte[] key = ObjectIndexKeys.file(file);
       Optional<Versioned> found =
-          newest(records.getVersioned(files, key), records.getVersioned(cuts, key));
+          newest(
+              indexRecordStore.getVersioned(files, key),
+              indexRecordStore.getVersioned(pendingWork, key));
       if (found.isEmpty()) {
-        DeletedFiles neighbours = deletedBeside(file);
+        TombstoneBitmap neighbours = tombstonesOf(file);
         if (neighbours.has(file)) {
-          return FileRecord.deletedLongAgo(neighbours.lastSecond());
+          return FileIndexRecord.fromTombstone(neighbours.lastSecond());
         }
       }
-      FileRecord r = found.map(f -> FileRecord.decode(f.value())).orElse(FileRecord.NEW);
-      if (losses.areNone() || losses.areBefore(found.map(Versioned::sequence).orElse(0L))) {
+      FileIndexRecord r =
+          found.map(f -> FileIndexRecord.decode(f.value())).orElse(FileIndexRecord.NEW);
+      if (indexLossHistory.isEmpty()
+          || indexLossHistory.allPrecede(found.map(Versioned::sequence).orElse(0L))) {
         return r;
       }
-      return r.withoutWholeFrom()
-          .mayMissTruncates(r.mayMissTruncates() || losses.mayMissTruncatesOf(file));
+      return r.withoutIntactFrom()
+          .mayMissTruncates(r.mayMissTruncates() || indexLossHistory.mayMissTruncatesOf(file));
     } catch (StoreException e) {
       throw unreadable(file, e);
     }
@@ -112,14 +120,16 @@ final class ObjectIndex {
    *
    * @param isLast the index cannot have lost a later one
    */
-  record Noted(Optional<CommitNote> note, boolean isLast) {}
+  record LastCommit(Optional<FileCommitRecord> commitRecord, boolean isLast) {}
 
-  Noted note(FileId file) throws StoreFailure {
+  LastCommit commitRecord(FileId file) throws ObjectStoreException {
     try {
-      Optional<Versioned> found = records.getVersioned(inline, ObjectKeys.object(file, NOTE));
-      return new Noted(
-          found.map(Versioned::value).map(CommitNote::decode),
-          losses.areNone() || losses.areBefore(found.map(Versioned::sequence).orElse(0L)));
+      Optional<Versioned> found =
+          indexRecordStore.getVersioned(inline, ObjectIndexKeys.object(file, COMMIT_RECORD_OBJECT));
+      return new LastCommit(
+          found.map(Versioned::value).map(FileCommitRecord::decode),
+          indexLossHistory.isEmpty()
+              || indexLossHistory.allPrecede(found.map(Versioned::sequence).orElse(0L)));
     } catch (StoreException e) {
       throw unreadable(file, e);
     }
@@ -136,26 +146,30 @@ final class ObjectIndex {
    * flagged if the index may have lost part of it.
    *
    * @param record the file's record
-   * @throws StoreFailure EIO if the index cannot be read
+   * @throws ObjectStoreException EIO if the index cannot be read
    */
-  Optional<BlockMap> load(FileId file, FileRecord record, long object) throws StoreFailure {
+  Optional<BlockMap> load(FileId file, FileIndexRecord record, long object)
+      throws ObjectStoreException {
     try {
-      byte[] key = ObjectKeys.object(file, object);
-      if (!losses.areNone()) {
-        Optional<Versioned> found = records.getVersioned(objects, key);
-        Optional<StoreFailure> doubt =
-            losses.doubt(file, record, object, found.map(Versioned::sequence).orElse(0L));
-        if (doubt.isPresent()) {
+      byte[] key = ObjectIndexKeys.object(file, object);
+      if (!indexLossHistory.isEmpty()) {
+        Optional<Versioned> found = indexRecordStore.getVersioned(objects, key);
+        Optional<ObjectStoreException> possibleLoss =
+            indexLossHistory.possibleLossOf(
+                file, record, object, found.map(Versioned::sequence).orElse(0L));
+        if (possibleLoss.isPresent()) {
           BlockMap map =
-              found.map(f -> BlockMap.decode(f.value())).orElseGet(() -> BlockMap.begin(0));
+              found.map(f -> BlockMap.decode(f.value())).orElseGet(() -> BlockMap.create(0));
           if (record.missesTruncates()) {
-            return Optional.of(BlockMap.beginOver(map.doubt(doubt), record.truncateEpoch()));
+            return Optional.of(
+                BlockMap.createReplacing(
+                    map.withPossibleLoss(possibleLoss), record.truncateEpoch()));
           }
-          map.loseInline();
-          return Optional.of(map.doubt(doubt));
+          map.markInlineLost();
+          return Optional.of(map.withPossibleLoss(possibleLoss));
         }
       }
-      Optional<BlockMap> map = records.get(objects, key).map(BlockMap::decode);
+      Optional<BlockMap> map = indexRecordStore.get(objects, key).map(BlockMap::decode);
       map.ifPresent(m -> loadInline(key, m));
       return map;
     } catch (StoreException e) {
@@ -166,9 +180,11 @@ final class ObjectIndex {
   private void loadInline(byte[] key, BlockMap map) {
     if (map.isStaged()) {
       map.stagedRecords().stream()
-          .forEach(b -> records.get(inline, ObjectKeys.block(key, b)).ifPresent(map::with));
+          .forEach(
+              b ->
+                  indexRecordStore.get(inline, ObjectIndexKeys.block(key, b)).ifPresent(map::with));
     } else if (map.mayHaveInlineRecord()) {
-      records.get(inline, key).ifPresent(map::with);
+      indexRecordStore.get(inline, key).ifPresent(map::with);
     }
   }
 
@@ -176,12 +192,12 @@ final class ObjectIndex {
    * Whether an object's inline blocks exist and match their checksums. Tolerates concurrent
    * changes.
    */
-  boolean hasInlineOf(byte[] key) {
-    for (Optional<Versioned> now = records.getVersioned(objects, key); ; ) {
-      if (now.isEmpty() || isInlineRight(key, now.get())) {
+  boolean verifyInline(byte[] key) {
+    for (Optional<Versioned> now = indexRecordStore.getVersioned(objects, key); ; ) {
+      if (now.isEmpty() || isInlineIntact(key, now.get())) {
         return true;
       }
-      Optional<Versioned> then = records.getVersioned(objects, key);
+      Optional<Versioned> then = indexRecordStore.getVersioned(objects, key);
       if (then.isPresent() && then.get().sequence() == now.get().sequence()) {
         return false;
       }
@@ -189,13 +205,13 @@ final class ObjectIndex {
     }
   }
 
-  private boolean isInlineRight(byte[] key, Versioned record) {
+  private boolean isInlineIntact(byte[] key, Versioned record) {
     BlockMap map = BlockMap.decode(record.value());
     loadInline(key, map);
     for (int b = 0; b < map.blocks(); b++) {
       int checksum = map.isInline(b) ? map.checksum(b) : 0;
       if (map.isInline(b)
-          && map.inlineBytes(b).filter(i -> Blocks.checksum(i) == checksum).isEmpty()) {
+          && map.inlineBytes(b).filter(i -> ChecksummedBlockIo.checksum(i) == checksum).isEmpty()) {
         return false;
       }
     }
@@ -203,14 +219,16 @@ final class ObjectIndex {
   }
 
   /** Returns the last objects of a range in descending order, up to a limit. */
-  List<Stored> last(FileId file, long from, long below, int most) throws StoreFailure {
-    List<Stored> found = new ArrayList<>();
+  List<IndexedObject> last(FileId file, long from, long below, int limit)
+      throws ObjectStoreException {
+    List<IndexedObject> found = new ArrayList<>();
     if (from >= below) {
       return found;
     }
-    try (Cursor c = records.cursorReverse(objects, ObjectKeys.objects(file, from, below))) {
-      while (found.size() < most && c.next()) {
-        found.add(new Stored(ObjectKeys.objectIn(c.key()), BlockMap.decode(c.value())));
+    try (Cursor c =
+        indexRecordStore.cursorReverse(objects, ObjectIndexKeys.objects(file, from, below))) {
+      while (found.size() < limit && c.next()) {
+        found.add(new IndexedObject(ObjectIndexKeys.objectIn(c.key()), BlockMap.decode(c.value())));
       }
     } catch (StoreException e) {
       throw unreadable(file, e);
@@ -219,11 +237,12 @@ final class ObjectIndex {
   }
 
   /** Returns the objects from the given one on in ascending order, up to a limit. */
-  List<Stored> first(FileId file, long from, int most) throws StoreFailure {
-    List<Stored> found = new ArrayList<>();
-    try (Cursor c = records.cursor(objects, ObjectKeys.objects(file, from, Long.MAX_VALUE))) {
-      while (found.size() < most && c.next()) {
-        found.add(new Stored(ObjectKeys.objectIn(c.key()), BlockMap.decode(c.value())));
+  List<IndexedObject> first(FileId file, long from, int limit) throws ObjectStoreException {
+    List<IndexedObject> found = new ArrayList<>();
+    try (Cursor c =
+        indexRecordStore.cursor(objects, ObjectIndexKeys.objects(file, from, Long.MAX_VALUE))) {
+      while (found.size() < limit && c.next()) {
+        found.add(new IndexedObject(ObjectIndexKeys.objectIn(c.key()), BlockMap.decode(c.value())));
       }
     } catch (StoreException e) {
       throw unreadable(file, e);
@@ -231,11 +250,11 @@ final class ObjectIndex {
     return found;
   }
 
-  private StoreFailure unreadable(FileId file, StoreException e) {
+  private ObjectStoreException unreadable(FileId file, StoreException e) {
     String cause = String.valueOf(e.getMessage());
-    faults.tell(cause, "the object index cannot be read: " + cause);
-    return new StoreFailure(
-        StoreFailure.errnoOf(e),
+    faults.reportFault(cause, "the object index cannot be read: " + cause);
+    return new ObjectStoreException(
+        ObjectStoreException.errnoOf(e),
         "the object index of file " + file + " cannot be read: " + e.getMessage(),
         e);
   }
@@ -247,29 +266,29 @@ final class ObjectIndex {
 
   /** Returns a snapshot cursor over all objects. It pins their tables until it is closed. */
   Cursor allObjects() {
-    return records.cursor(objects, KeyRange.all());
+    return indexRecordStore.cursor(objects, KeyRange.all());
   }
 
   /** Returns a snapshot cursor over the objects from a key on. */
   Cursor objectsFrom(byte[] key) {
-    return records.cursor(objects, KeyRange.from(key));
+    return indexRecordStore.cursor(objects, KeyRange.from(key));
   }
 
   /** Returns a snapshot cursor over the file records from a key on. */
-  Cursor filesBehind(byte[] key) {
-    return records.cursor(files, KeyRange.from(key));
+  Cursor filesFrom(byte[] key) {
+    return indexRecordStore.cursor(files, KeyRange.from(key));
   }
 
   /** Returns a snapshot cursor over the records with pending work, from a key on. */
-  Cursor cutsBehind(byte[] key) {
-    return records.cursor(cuts, KeyRange.from(key));
+  Cursor pendingWorkFrom(byte[] key) {
+    return indexRecordStore.cursor(pendingWork, KeyRange.from(key));
   }
 
-  /** Whether any migrating file still {@linkplain Residence#isNeeded needs} this OSD. */
+  /** Whether any migrating file still {@linkplain MigrationState#isNeeded needs} this OSD. */
   boolean needsRecords() {
-    try (Cursor records = cutsBehind(new byte[0])) {
+    try (Cursor records = pendingWorkFrom(new byte[0])) {
       while (records.next()) {
-        if (FileRecord.decode(records.value()).residence().isNeeded()) {
+        if (FileIndexRecord.decode(records.value()).migrationState().isNeeded()) {
           return true;
         }
       }
@@ -277,16 +296,16 @@ final class ObjectIndex {
     return false;
   }
 
-  private DeletedFiles deletedBeside(FileId file) {
-    return records
-        .get(deleted, ObjectKeys.neighbours(file))
-        .map(DeletedFiles::decode)
-        .orElseGet(DeletedFiles::none);
+  private TombstoneBitmap tombstonesOf(FileId file) {
+    return indexRecordStore
+        .get(deleted, ObjectIndexKeys.tombstoneGroup(file))
+        .map(TombstoneBitmap::decode)
+        .orElseGet(TombstoneBitmap::none);
   }
 
-  /** Returns a snapshot cursor over the {@link DeletedFiles} records from a key on. */
-  Cursor deletedBehind(byte[] key) {
-    return records.cursor(deleted, KeyRange.from(key));
+  /** Returns a snapshot cursor over the {@link TombstoneBitmap} records from a key on. */
+  Cursor tombstonesFrom(byte[] key) {
+    return indexRecordStore.cursor(deleted, KeyRange.from(key));
   }
 
   /**
@@ -294,33 +313,34 @@ final class ObjectIndex {
    *
    * @param seconds the deletion time of each file
    */
-  CompletionStage<Long> putTogether(Map<FileId, Long> seconds) {
+  CompletionStage<Long> compactTombstones(Map<FileId, Long> seconds) {
     WriteBatch batch = new WriteBatch();
-    Map<FileId, DeletedFiles> changed = new HashMap<>();
+    Map<FileId, TombstoneBitmap> changed = new HashMap<>();
     seconds.forEach(
         (file, second) -> {
           changed.compute(
-              DeletedFiles.firstBeside(file),
-              (first, known) -> (known == null ? deletedBeside(file) : known).and(file, second));
-          batch.delete(files, ObjectKeys.file(file));
+              TombstoneBitmap.firstInGroup(file),
+              (first, known) -> (known == null ? tombstonesOf(file) : known).plus(file, second));
+          batch.delete(files, ObjectIndexKeys.file(file));
         });
-    changed.forEach((first, all) -> batch.put(deleted, ObjectKeys.neighbours(first), all.encode()));
-    return records.commit(batch.reclaiming(), Durability.INTERVAL);
+    changed.forEach(
+        (first, all) -> batch.put(deleted, ObjectIndexKeys.tombstoneGroup(first), all.encode()));
+    return indexRecordStore.commit(batch.reclaiming(), Durability.INTERVAL);
   }
 
-  CompletionStage<Long> forget(List<byte[]> deletedKeys) {
+  CompletionStage<Long> expireTombstones(List<byte[]> deletedKeys) {
     WriteBatch batch = new WriteBatch();
     deletedKeys.forEach(key -> batch.delete(deleted, key));
-    return records.commit(batch.reclaiming(), Durability.INTERVAL);
+    return indexRecordStore.commit(batch.reclaiming(), Durability.INTERVAL);
   }
 
-  private void put(WriteBatch batch, byte[] key, FileRecord record, boolean endsCuts) {
+  private void put(WriteBatch batch, byte[] key, FileIndexRecord record, boolean endsPendingWork) {
     byte[] value = record.encode();
     batch.put(files, key, value);
-    if (record.isToBeKept()) {
-      batch.put(cuts, key, value);
-    } else if (endsCuts) {
-      batch.delete(cuts, key);
+    if (record.hasPendingWork()) {
+      batch.put(pendingWork, key, value);
+    } else if (endsPendingWork) {
+      batch.delete(pendingWork, key);
     }
   }
 
@@ -328,8 +348,8 @@ final class ObjectIndex {
    * Returns the size limit of a commit, beyond which it might never fit. Only a single file's
    * changes may exceed it.
    */
-  long mostBytes() {
-    return records.mostBytes();
+  long maxBatchBytes() {
+    return indexRecordStore.maxBatchBytes();
   }
 
   /**
@@ -337,25 +357,26 @@ final class ObjectIndex {
    *
    * @param reclaims the changes free more space than they use, so a full disk must accept them
    * @param durability the guarantee on completion
-   * @return see {@link Records#commit}
+   * @return see {@link IndexRecordStore#commit}
    */
-  CompletionStage<Long> commit(List<IndexChange> changes, boolean reclaims, Durability durability) {
+  CompletionStage<Long> commit(
+      List<FileIndexUpdate> changes, boolean reclaims, Durability durability) {
     WriteBatch batch = new WriteBatch();
-    for (IndexChange c : changes) {
-      c.puts().forEach((o, v) -> batch.put(objects, ObjectKeys.object(c.file(), o), v));
-      c.inlinePuts().forEach((o, v) -> batch.put(inline, ObjectKeys.object(c.file(), o), v));
-      c.inlineDeletes().forEach(o -> batch.delete(inline, ObjectKeys.object(c.file(), o)));
-      for (IndexChange.StagedBlock b : c.staged()) {
-        byte[] key = ObjectKeys.block(ObjectKeys.object(c.file(), b.object()), b.block());
+    for (FileIndexUpdate c : changes) {
+      c.puts().forEach((o, v) -> batch.put(objects, ObjectIndexKeys.object(c.file(), o), v));
+      c.inlinePuts().forEach((o, v) -> batch.put(inline, ObjectIndexKeys.object(c.file(), o), v));
+      c.inlineDeletes().forEach(o -> batch.delete(inline, ObjectIndexKeys.object(c.file(), o)));
+      for (FileIndexUpdate.StagedBlock b : c.staged()) {
+        byte[] key = ObjectIndexKeys.block(ObjectIndexKeys.object(c.file(), b.object()), b.block());
         b.value().ifPresentOrElse(v -> batch.put(inline, key, v), () -> batch.delete(inline, key));
       }
-      c.deletes().forEach(o -> batch.delete(objects, ObjectKeys.object(c.file(), o)));
-      c.record().ifPresent(r -> put(batch, ObjectKeys.file(c.file()), r, c.endsCuts()));
+      c.deletes().forEach(o -> batch.delete(objects, ObjectIndexKeys.object(c.file(), o)));
+      c.record().ifPresent(r -> put(batch, ObjectIndexKeys.file(c.file()), r, c.endsPendingWork()));
     }
     if (reclaims) {
       batch.reclaiming();
     }
-    CompletionStage<Long> done = records.commit(batch, durability);
+    CompletionStage<Long> done = indexRecordStore.commit(batch, durability);
     return changes.stream().allMatch(c -> c.puts().isEmpty() && !c.isNeeded())
         ? done
         : done.whenComplete((sequence, failure) -> puts.incrementAndGet());

@@ -36,36 +36,37 @@ public final class ObjectStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ObjectStore.class);
 
   /** How long writes to a deleted file are refused. A suspended machine may still have it open. */
-  static final Duration DELETION_KNOWN = Duration.ofDays(3);
+  static final Duration TOMBSTONE_RETENTION = Duration.ofDays(3);
 
   private static final int MAX_LOSSES_REMEMBERED = 65_536;
 
   private final OsdId osd;
   private final Sizes sizes;
-  private final BlockDisk disk;
+  private final SegmentDisk disk;
   private final InstantSource clock;
-  private final DiskFaults faults;
-  private final Lineage lineage;
-  private final Losses losses;
+  private final DiskFaultReporter faults;
+  private final ObjectStoreIdentity objectStoreIdentity;
+  private final IndexLossHistory indexLossHistory;
   private final ObjectIndex index;
-  private final Space space;
-  private final Segments segments;
-  private final Syncer syncer;
+  private final FreeSpaceGuard space;
+  private final SegmentAllocator segmentAllocator;
+  private final GroupCommitter groupCommitter;
   private final BlockMapCache blockMaps;
-  private final Inlining.Budget inlining;
-  private final Incarnations incarnations = new Incarnations(MAX_LOSSES_REMEMBERED);
-  private final Ranking ranking;
-  private final Optional<Counting> counting;
-  private final Sweep sweep;
-  private final LongAdder uses = new LongAdder();
-  private final Allocations allocations;
-  private final StoredCopy copy;
+  private final InlineDataPolicy.Budget inlineBudget;
+  private final FileIncarnationTracker fileIncarnationTracker =
+      new FileIncarnationTracker(MAX_LOSSES_REMEMBERED);
+  private final WriteSequencer writeSequencer;
+  private final Optional<LiveBlockCounter> liveBlockCounter;
+  private final TombstoneSweeper tombstoneSweeper;
+  private final LongAdder activityCount = new LongAdder();
+  private final BlockAllocationTracker blockAllocationTracker;
+  private final ReplicaRepairContext copy;
   private final Executor background;
   private final List<ExecutorService> threads = new ArrayList<>();
 
-  private final SmallContent small;
-  private final FileCount files;
-  private final Owners owners = new Owners();
+  private final InlineDataDetector inlineDetector;
+  private final BackgroundFileCounter files;
+  private final OpenFileTracker openFileTracker = new OpenFileTracker();
 
   /**
    * Opens the store on any disk and records.
@@ -77,22 +78,22 @@ public final class ObjectStore implements AutoCloseable {
    */
   ObjectStore(
       OsdId osd,
-      Records records,
-      List<Lineage.Lost> found,
-      BlockDisk disk,
+      IndexRecordStore indexRecordStore,
+      List<ObjectStoreIdentity.LostKeyRange> found,
+      SegmentDisk disk,
       Sizes sizes,
       InstantSource clock,
       Executor syncing,
       Executor background)
       throws IOException {
-    this(osd, records, found, disk, sizes, clock, syncing, syncing, background);
+    this(osd, indexRecordStore, found, disk, sizes, clock, syncing, syncing, background);
   }
 
   private ObjectStore(
       OsdId osd,
-      Records records,
-      List<Lineage.Lost> found,
-      BlockDisk disk,
+      IndexRecordStore indexRecordStore,
+      List<ObjectStoreIdentity.LostKeyRange> found,
+      SegmentDisk disk,
       Sizes sizes,
       InstantSource clock,
       Executor syncing,
@@ -104,54 +105,69 @@ public final class ObjectStore implements AutoCloseable {
     this.disk = disk;
     this.clock = clock;
     this.background = background;
-    this.faults = new DiskFaults(disk.name(), this::now);
-    this.lineage = Lineage.establish(records, disk, found);
-    this.losses = lineage.losses();
-    this.index = new ObjectIndex(records, losses, faults);
-    BlockIndex blocks = new BlockIndex(records);
-    Optional<Checkpoint> inherited = lineage.countsFiles() ? Optional.empty() : blocks.checkpoint();
-    this.space = new Space(disk, sizes.maxReserveBytes());
-    this.segments = new Segments(disk, lineage, sizes, space, background);
-    this.syncer = new Syncer(segments, index, faults, syncing, deleting);
+    this.faults = new DiskFaultReporter(disk.name(), this::now);
+    this.objectStoreIdentity = ObjectStoreIdentity.establish(indexRecordStore, disk, found);
+    this.indexLossHistory = objectStoreIdentity.losses();
+    this.index = new ObjectIndex(indexRecordStore, indexLossHistory, faults);
+    ReferencedBlockIndex blocks = new ReferencedBlockIndex(indexRecordStore);
+    Optional<ReplicaSetCheckpoint> inherited =
+        objectStoreIdentity.needsFileScan() ? Optional.empty() : blocks.checkpoint();
+    this.space = new FreeSpaceGuard(disk, sizes.maxReserveBytes());
+    this.segmentAllocator =
+        new SegmentAllocator(disk, objectStoreIdentity, sizes, space, background);
+    this.groupCommitter = new GroupCommitter(segmentAllocator, index, faults, syncing, deleting);
     this.blockMaps = new BlockMapCache(sizes.blockMapCacheBytes());
-    this.inlining = new Inlining.Budget(sizes.inlineBlocks());
+    this.inlineBudget = new InlineDataPolicy.Budget(sizes.inlineBlocks());
     OptionalLong stopped;
     try {
-      this.ranking = Ranking.begin(disk, clock);
+      this.writeSequencer = WriteSequencer.begin(disk, clock);
       // last, so that a failed start keeps the marker for the next one
-      stopped = new StopMark(disk).take();
+      stopped = new CleanShutdownMarker(disk).take();
     } catch (IOException | RuntimeException e) {
-      segments.close();
+      segmentAllocator.close();
       throw e;
     }
-    if (!lineage.hasJustLost()) {
-      stopped.ifPresent(incarnations::resume);
+    if (!objectStoreIdentity.hasNewLoss()) {
+      stopped.ifPresent(fileIncarnationTracker::resume);
     }
-    if (!losses.areNone()) {
+    if (!indexLossHistory.isEmpty()) {
       LOG.error(
           "osd={} objects={} event=index-incomplete kept-bytes={} cause=\"{}\" effect=\"older"
               + " files missing from the index return EIO; the old segments are kept\"",
           osd,
           disk.name(),
-          segments.bytesBelow(losses.segments()),
-          losses.all().getLast().loss().cause());
+          segmentAllocator.bytesBelow(indexLossHistory.firstReclaimableSegment()),
+          indexLossHistory.all().getLast().loss().cause());
     }
     // The members of a set delete the dead segments of earlier masters themselves.
-    this.counting =
+    this.liveBlockCounter =
         inherited.isPresent()
             ? Optional.empty()
-            : Optional.of(new Counting(index, segments, lineage, losses.segments(), background));
-    this.small = new SmallContent(index, segments);
-    this.sweep = new Sweep(this, background);
-    this.allocations =
-        new Allocations(segments, blocks, inherited.map(Checkpoint::bytes).orElse(0L));
+            : Optional.of(
+                new LiveBlockCounter(
+                    index,
+                    segmentAllocator,
+                    objectStoreIdentity,
+                    indexLossHistory.firstReclaimableSegment(),
+                    background));
+    this.inlineDetector = new InlineDataDetector(index, segmentAllocator);
+    this.tombstoneSweeper = new TombstoneSweeper(this, background);
+    this.blockAllocationTracker =
+        new BlockAllocationTracker(
+            segmentAllocator, blocks, inherited.map(ReplicaSetCheckpoint::bytes).orElse(0L));
     this.copy =
         disk.memberCopy()
             .orElse(
-                new StoredCopy(
-                    osd, records, disk, space, sizes.objectsAtOnce(), allocations::bytes, faults));
-    counting.ifPresent(background::execute);
-    this.files = new FileCount(index, background);
+                new ReplicaRepairContext(
+                    osd,
+                    indexRecordStore,
+                    disk,
+                    space,
+                    sizes.objectsPerStep(),
+                    blockAllocationTracker::bytes,
+                    faults));
+    liveBlockCounter.ifPresent(background::execute);
+    this.files = new BackgroundFileCounter(index, background);
   }
 
   /**
@@ -161,18 +177,18 @@ public final class ObjectStore implements AutoCloseable {
    * @param maxReserveBytes free space that data may not use; at most a sixth of the disk. It must
    *     exceed the LSM store's own reserve on the same disk
    * @param blockMapCacheBytes cache size for clean block maps, which take up to 4 KiB each
-   * @param preparedBlocks 4 KiB blocks to zero-fill at a time for small writes; 0 disables this
+   * @param preallocatedBlocks 4 KiB blocks to zero-fill at a time for small writes; 0 disables this
    * @param inlineBlocks limit of unsynced inline blocks in memory; with 0 all writes go to segments
-   * @param objectsAtOnce objects per step of background work, chosen to take a few milliseconds and
-   *     less than 1 MiB
+   * @param objectsPerStep objects per step of background work, chosen to take a few milliseconds
+   *     and less than 1 MiB
    */
   public record Sizes(
       long segmentBytes,
       long maxReserveBytes,
       long blockMapCacheBytes,
-      int preparedBlocks,
+      int preallocatedBlocks,
       int inlineBlocks,
-      int objectsAtOnce) {
+      int objectsPerStep) {
     /**
      * Creates limits with a small preallocation and up to 16 MiB of inline blocks. Syncing a write
      * that extends a file also commits the file system's journal, and takes twice as long (200
@@ -184,8 +200,8 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   /** Whether the LSM store has any object or file record. */
-  public static boolean isKnownTo(Store index) {
-    return !ObjectIndex.isEmpty(Records.of(index));
+  public static boolean hasEntriesIn(Store index) {
+    return !ObjectIndex.isEmpty(IndexRecordStore.of(index));
   }
 
   /**
@@ -196,37 +212,48 @@ public final class ObjectStore implements AutoCloseable {
    */
   public static ObjectStore open(Path directory, Store index, OsdId osd, Sizes sizes)
       throws IOException {
-    return open(directory, index, Records.of(index), osd, sizes);
+    return open(directory, index, IndexRecordStore.of(index), osd, sizes);
   }
 
   /**
    * As {@link #open(Path, Store, OsdId, Sizes)}, with another way to commit.
    *
-   * @param records reads from the given LSM store, and commits to it
+   * @param indexRecordStore reads from the given LSM store, and commits to it
    */
   public static ObjectStore open(
-      Path directory, Store index, Records records, OsdId osd, Sizes sizes) throws IOException {
-    List<Loss> given = index.losses("osd.");
+      Path directory, Store index, IndexRecordStore indexRecordStore, OsdId osd, Sizes sizes)
+      throws IOException {
+    List<Loss> discarded = index.losses("osd.");
     ObjectStore store =
-        open(osd, records, GivenUp.objects(given), FileBlockDisk.in(directory), sizes);
-    index.resolveLosses("osd.", given); // the object store has now recorded them
+        open(
+            osd,
+            indexRecordStore,
+            RepairLossAnalyzer.affectedRanges(discarded),
+            DirectorySegmentDisk.in(directory),
+            sizes);
+    index.resolveLosses("osd.", discarded); // the object store has now recorded them
     return store;
   }
 
   /**
    * Opens a replica set's store on its master.
    *
-   * @param records the replicated records
+   * @param indexRecordStore the replicated records
    * @param disk writes to all members
    * @throws IOException if the disk fails, or the records cannot be used
    */
-  public static ObjectStore open(OsdId osd, Records records, BlockDisk disk, Sizes sizes)
+  public static ObjectStore open(
+      OsdId osd, IndexRecordStore indexRecordStore, SegmentDisk disk, Sizes sizes)
       throws IOException {
-    return open(osd, records, List.of(), disk, sizes);
+    return open(osd, indexRecordStore, List.of(), disk, sizes);
   }
 
   private static ObjectStore open(
-      OsdId osd, Records records, List<Lineage.Lost> found, BlockDisk disk, Sizes sizes)
+      OsdId osd,
+      IndexRecordStore indexRecordStore,
+      List<ObjectStoreIdentity.LostKeyRange> found,
+      SegmentDisk disk,
+      Sizes sizes)
       throws IOException {
     ExecutorService syncing = thread("osd-sync");
     ExecutorService deleting = thread("osd-delete");
@@ -234,7 +261,15 @@ public final class ObjectStore implements AutoCloseable {
     try {
       ObjectStore store =
           new ObjectStore(
-              osd, records, found, disk, sizes, Clock.systemUTC(), syncing, deleting, background);
+              osd,
+              indexRecordStore,
+              found,
+              disk,
+              sizes,
+              Clock.systemUTC(),
+              syncing,
+              deleting,
+              background);
       store.threads.add(syncing);
       store.threads.add(deleting);
       store.threads.add(background);
@@ -251,127 +286,129 @@ public final class ObjectStore implements AutoCloseable {
     return Executors.newSingleThreadExecutor(Thread.ofPlatform().name(name).daemon().factory());
   }
 
-  StoredCopy copy() {
+  ReplicaRepairContext copy() {
     return copy;
   }
 
-  BlockDisk disk() {
+  SegmentDisk disk() {
     return disk;
   }
 
   /** Records a read or write. */
-  void used() {
-    uses.increment();
+  void recordActivity() {
+    activityCount.increment();
   }
 
-  long uses() {
-    return uses.sum();
+  long activityCount() {
+    return activityCount.sum();
   }
 
   /** Whether other OSDs have copies of the segments. */
-  boolean hasCopies() {
-    return disk.hasCopies();
+  boolean isReplicated() {
+    return disk.isReplicated();
   }
 
   /**
    * Whether this node should hold all blocks. Until then, missing ones may be on other replicas.
    */
-  boolean hasAll() {
-    return disk.hasAll();
+  boolean isComplete() {
+    return disk.isComplete();
   }
 
   /** Counts repaired copies of blocks. */
-  void mended(int copies) {
+  void repaired(int copies) {
     copy.repaired().add(copies);
   }
 
-  long mended() {
+  long repaired() {
     return copy.repaired().sum();
   }
 
-  public Allocations allocations() {
-    return allocations;
+  public BlockAllocationTracker allocations() {
+    return blockAllocationTracker;
   }
 
   /**
-   * Opens a file for its single writer, which must {@linkplain FileObjects#leave release} it. First
-   * waits for a previous owner's commit in flight, which would make the loaded state stale.
+   * Opens a file for its single writer, which must {@linkplain FileDataHandle#release release} it.
+   * First waits for a previous owner's commit in flight, which would make the loaded state stale.
    *
-   * @throws StoreFailure EIO if the index cannot be read
+   * @throws ObjectStoreException EIO if the index cannot be read
    */
-  public FileObjects open(FileId file) throws StoreFailure {
-    owners.enter(file);
+  public FileDataHandle open(FileId file) throws ObjectStoreException {
+    openFileTracker.acquire(file);
     return opened(file);
   }
 
   /** Opens a file that is not in use, and keeps others out until it is released. */
-  Optional<FileObjects> openAlone(FileId file) throws StoreFailure {
-    return !syncer.isCommitting(file) && owners.enterAlone(file)
+  Optional<FileDataHandle> openExclusively(FileId file) throws ObjectStoreException {
+    return !groupCommitter.isCommitting(file) && openFileTracker.tryAcquireExclusive(file)
         ? Optional.of(opened(file))
         : Optional.empty();
   }
 
-  private FileObjects opened(FileId file) throws StoreFailure {
+  private FileDataHandle opened(FileId file) throws ObjectStoreException {
     try {
-      syncer.awaitCommitOf(file);
+      groupCommitter.awaitCommitOf(file);
       blockMaps.drop(file); // the last owner may not have seen the outcome of its commit
-      lineage.opens(file);
-      return new FileObjects(this, file, index.file(file), index.note(file));
-    } catch (StoreFailure | RuntimeException e) {
+      objectStoreIdentity.beforeOpen(file);
+      return new FileDataHandle(this, file, index.file(file), index.commitRecord(file));
+    } catch (ObjectStoreException | RuntimeException e) {
       left(file, false);
       throw e;
     }
   }
 
-  /** See {@link Deletions#of}. */
+  /** See {@link BulkFileDeleter#deleteAll}. */
   CompletionStage<List<FileId>> delete(List<FileId> unused) {
-    return syncer.asOneDeletion(() -> new Deletions(this, background).of(unused));
+    return groupCommitter.asOneDeletion(
+        () -> new BulkFileDeleter(this, background).deleteAll(unused));
   }
 
   /**
    * Records that an owner has released a file.
    *
-   * @param isToBeCleared the file must be opened again to finish a purge or migration
+   * @param hasPendingWork the file must be opened again to finish a purge or migration
    */
-  void left(FileId file, boolean isToBeCleared) {
-    owners.left(file);
-    if (isToBeCleared) {
-      sweep.found(file);
+  void left(FileId file, boolean hasPendingWork) {
+    openFileTracker.release(file);
+    if (hasPendingWork) {
+      tombstoneSweeper.addPending(file);
     }
   }
 
   /** Refuses further opens, and returns the files that their owners must now release. */
   public List<FileId> stopOpening() {
-    return owners.refuse();
+    return openFileTracker.stopOpening();
   }
 
   /**
-   * Blocks opens of a file until the future completes or {@link Syncer#release} is called.
+   * Blocks opens of a file until the future completes or {@link GroupCommitter#unlockFile} is
+   * called.
    *
    * @return false if the file is open or has a commit in flight
    */
-  boolean occupy(FileId file, CompletableFuture<Void> until) {
-    return owners.tryWithout(file, () -> syncer.occupy(file, until));
+  boolean tryLockFile(FileId file, CompletableFuture<Void> until) {
+    return openFileTracker.runIfNotOpen(file, () -> groupCommitter.tryLockFile(file, until));
   }
 
   /**
    * Returns some files whose pending purge or migration resumes when they are opened. Call it
    * periodically, because it also triggers housekeeping.
    */
-  public List<FileId> toBeCleared() {
+  public List<FileId> filesWithPendingWork() {
     try {
-      background.execute(this::settleMarks);
-      background.execute(small::look);
-      background.execute(segments::giveBackRest);
+      background.execute(this::trimInodeMarks);
+      background.execute(inlineDetector::refresh);
+      background.execute(segmentAllocator::reclaimPending);
     } catch (RejectedExecutionException e) {
       return List.of(); // the store is closing
     }
-    return sweep.take();
+    return tombstoneSweeper.take();
   }
 
-  private void settleMarks() {
+  private void trimInodeMarks() {
     try {
-      lineage.settle();
+      objectStoreIdentity.trimMarks();
     } catch (IOException | StoreException e) {
       LOG.warn("osd={} event=files-not-noted cause=\"{}\"", osd, e.getMessage());
     }
@@ -382,56 +419,56 @@ public final class ObjectStore implements AutoCloseable {
     return clock.instant().getEpochSecond();
   }
 
-  int objectsAtOnce() {
-    return sizes.objectsAtOnce();
+  int objectsPerStep() {
+    return sizes.objectsPerStep();
   }
 
   OsdId osd() {
     return osd;
   }
 
-  Segments segments() {
-    return segments;
+  SegmentAllocator segments() {
+    return segmentAllocator;
   }
 
-  Syncer syncer() {
-    return syncer;
+  GroupCommitter groupCommitter() {
+    return groupCommitter;
   }
 
   ObjectIndex index() {
     return index;
   }
 
-  DiskFaults faults() {
+  DiskFaultReporter faults() {
     return faults;
   }
 
-  Losses losses() {
-    return losses;
+  IndexLossHistory losses() {
+    return indexLossHistory;
   }
 
   BlockMapCache blockMaps() {
     return blockMaps;
   }
 
-  Inlining.Budget inlining() {
-    return inlining;
+  InlineDataPolicy.Budget inlineBudget() {
+    return inlineBudget;
   }
 
-  Owners owners() {
-    return owners;
+  OpenFileTracker openFiles() {
+    return openFileTracker;
   }
 
-  Sweep sweep() {
-    return sweep;
+  TombstoneSweeper tombstoneSweeper() {
+    return tombstoneSweeper;
   }
 
-  Space space() {
+  FreeSpaceGuard space() {
     return space;
   }
 
-  Incarnations incarnations() {
-    return incarnations;
+  FileIncarnationTracker incarnations() {
+    return fileIncarnationTracker;
   }
 
   /**
@@ -439,15 +476,15 @@ public final class ObjectStore implements AutoCloseable {
    * unknown.
    */
   public Optional<Long> contentBytes() {
-    long bytes = segments.liveBlocks() * BlockMap.BLOCK_BYTES;
+    long bytes = segmentAllocator.liveBlocks() * BlockMap.BLOCK_BYTES;
     return bytes == 0 && isCounted()
-        ? small.isAny().map(is -> is ? 1L : 0L)
+        ? inlineDetector.hasData().map(is -> is ? 1L : 0L)
         : Optional.of(bytes).filter(b -> b > 0);
   }
 
   /** Whether the live blocks of all segments have been counted. */
   public boolean isCounted() {
-    return counting.map(Counting::isDone).orElse(true);
+    return liveBlockCounter.map(LiveBlockCounter::isDone).orElse(true);
   }
 
   /** Returns the number of files with data, or empty until {@link #countFiles} has finished. */
@@ -473,26 +510,26 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   /** Whether the index has ever lost records or been replaced. */
-  public boolean hasLost() {
-    return !losses.areNone();
+  public boolean hasIndexLoss() {
+    return !indexLossHistory.isEmpty();
   }
 
   /**
-   * Lets syncs of up to 64 KiB go wholly through the log; see {@link Inlining}.
+   * Lets syncs of up to 64 KiB go wholly through the log; see {@link InlineDataPolicy}.
    *
    * @param isFormatKnown whether all nodes that may open this store can read staged objects
    */
   public void stageSyncsWhen(BooleanSupplier isFormatKnown) {
-    inlining.limitBy(
+    inlineBudget.limitBy(
         () ->
             isFormatKnown.getAsBoolean()
-                ? Inlining.Limits.WITH_STAGING
-                : Inlining.Limits.WITHOUT_STAGING);
+                ? InlineDataPolicy.Limits.WITH_STAGING
+                : InlineDataPolicy.Limits.WITHOUT_STAGING);
   }
 
   /** Returns the source of write sequence numbers. */
-  public Ranking ranking() {
-    return ranking;
+  public WriteSequencer sequencer() {
+    return writeSequencer;
   }
 
   public long capacityBytes() throws IOException {
@@ -516,20 +553,20 @@ public final class ObjectStore implements AutoCloseable {
   /**
    * As {@link #close(Duration)}.
    *
-   * @param late runs after a timeout, before the segments are closed
+   * @param onTimeout runs after a timeout, before the segments are closed
    */
-  public boolean close(Duration limit, Runnable late) throws IOException {
-    return close(limit, limit, late);
+  public boolean close(Duration limit, Runnable onTimeout) throws IOException {
+    return close(limit, limit, onTimeout);
   }
 
-  private boolean close(Duration forOwners, Duration limit, Runnable late) throws IOException {
+  private boolean close(Duration forOwners, Duration limit, Runnable onTimeout) throws IOException {
     long until = System.nanoTime() + limit.toNanos();
     boolean ended = false;
     try {
-      ended = owners.await(System.nanoTime() + forOwners.toNanos());
-      ended &= syncer.close(left(until), TimeUnit.NANOSECONDS);
-      if (!threads.isEmpty() && counting.isPresent()) {
-        counting.get().stop().get(left(until), TimeUnit.NANOSECONDS);
+      ended = openFileTracker.await(System.nanoTime() + forOwners.toNanos());
+      ended &= groupCommitter.close(left(until), TimeUnit.NANOSECONDS);
+      if (!threads.isEmpty() && liveBlockCounter.isPresent()) {
+        liveBlockCounter.get().stop().get(left(until), TimeUnit.NANOSECONDS);
       }
       for (ExecutorService t : threads) {
         t.shutdown();
@@ -541,29 +578,29 @@ public final class ObjectStore implements AutoCloseable {
     } catch (TimeoutException | ExecutionException e) {
       ended = false;
     }
-    OptionalLong unbroken = incarnations.ofAll();
+    OptionalLong intactIncarnation = fileIncarnationTracker.commonIncarnation();
     try {
       if (!ended) {
         LOG.warn("osd={} event=close-timeout", osd);
-        late.run();
-      } else if (unbroken.isPresent()) {
-        new StopMark(disk).leave(unbroken.getAsLong());
+        onTimeout.run();
+      } else if (intactIncarnation.isPresent()) {
+        new CleanShutdownMarker(disk).write(intactIncarnation.getAsLong());
       }
       if (ended) {
-        noteFiles();
+        persistInodeMarks();
       }
     } finally {
-      segments.close();
+      segmentAllocator.close();
     }
-    return ended && unbroken.isPresent();
+    return ended && intactIncarnation.isPresent();
   }
 
   /**
    * If this fails on a full disk, the next start merely assumes that some more files were written.
    */
-  private void noteFiles() {
+  private void persistInodeMarks() {
     try {
-      lineage.stops();
+      objectStoreIdentity.onShutdown();
     } catch (IOException | StoreException e) {
       LOG.warn("osd={} event=files-not-noted cause=\"{}\"", osd, e.getMessage());
     }

@@ -15,47 +15,47 @@ import java.util.function.Predicate;
  */
 final class ScrubReader {
   /** Even a nearly empty object costs about as much as reading a block. */
-  private static final int LEAST_BYTES = BlockMap.BLOCK_BYTES;
+  private static final int MIN_CHARGED_BYTES = BlockMap.BLOCK_BYTES;
 
-  private final StoredCopy copy;
-  private final BooleanSupplier goesOn;
+  private final ReplicaRepairContext copy;
+  private final BooleanSupplier shouldContinue;
 
   /**
    * Creates a reader.
    *
-   * @param goesOn checked before each object; results are valid only while it is true
+   * @param shouldContinue checked before each object; results are valid only while it is true
    */
-  ScrubReader(StoredCopy copy, BooleanSupplier goesOn) {
+  ScrubReader(ReplicaRepairContext copy, BooleanSupplier shouldContinue) {
     this.copy = copy;
-    this.goesOn = goesOn;
+    this.shouldContinue = shouldContinue;
   }
 
   /**
    * An unreadable object.
    *
-   * @param place the location of its first bad block
+   * @param location the location of its first bad block
    */
-  record Damaged(byte[] key, String place, String how) {}
+  record DamagedObject(byte[] key, String location, String cause) {}
 
   /**
    * The result for a batch of objects.
    *
    * @param next the key to continue at; empty at the end
    * @param bytes the size of the objects
-   * @param unknown keys of objects that are bad here while a possibly good replica is unreachable
+   * @param undecided keys of objects that are bad here while a possibly good replica is unreachable
    */
-  record Found(
+  record BatchResult(
       Optional<byte[]> next,
       int objects,
       long bytes,
       int repaired,
-      List<Damaged> damaged,
-      List<byte[]> unknown) {}
+      List<DamagedObject> damaged,
+      List<byte[]> undecided) {}
 
   /** Reads some objects from a key on, and leaves the newest blocks to healing. */
-  Found read(byte[] from, long mostBytes, Predicate<byte[]> counts) throws IOException {
+  BatchResult read(byte[] from, long maxBytes, Predicate<byte[]> isInScope) throws IOException {
     long completeTo = copy.role().completeTo();
-    return read(from, mostBytes, completeTo, completeTo, counts);
+    return read(from, maxBytes, completeTo, completeTo, isInScope);
   }
 
   /**
@@ -63,20 +63,24 @@ final class ScrubReader {
    *
    * @param below blocks from this location on are skipped
    * @param completeTo see {@link BlockRepair}
-   * @param counts the scan ends at the first key that it rejects
+   * @param isInScope the scan ends at the first key that it rejects
    */
-  Found read(byte[] from, long mostBytes, long below, long completeTo, Predicate<byte[]> counts)
+  BatchResult read(
+      byte[] from, long maxBytes, long below, long completeTo, Predicate<byte[]> isInScope)
       throws IOException {
     Optional<byte[]> next = Optional.of(from);
     long bytes = 0;
     try (Cursor objects = copy.index().cursor(from);
         BlockRepair repair = new BlockRepair(copy, completeTo)) {
-      for (int i = 0; i < copy.objectsAtOnce() && bytes < mostBytes && goesOn.getAsBoolean(); i++) {
-        if (!objects.next() || !counts.test(objects.key())) {
+      for (int i = 0;
+          i < copy.objectsPerStep() && bytes < maxBytes && shouldContinue.getAsBoolean();
+          i++) {
+        if (!objects.next() || !isInScope.test(objects.key())) {
           next = Optional.empty();
           break;
         }
-        BlockIndex.Entry object = new BlockIndex.Entry(objects.key(), objects.value());
+        ReferencedBlockIndex.Entry object =
+            new ReferencedBlockIndex.Entry(objects.key(), objects.value());
         bytes += bytesOf(object.value());
         repair.add(object, 0, below, (first, end) -> false);
         next = Optional.of(object.successor());
@@ -85,68 +89,70 @@ final class ScrubReader {
     }
   }
 
-  private Found summary(Optional<byte[]> next, long bytes, List<BlockRepair.Outcome> outcomes) {
-    List<Damaged> damaged = new ArrayList<>();
-    List<byte[]> unknown = new ArrayList<>();
+  private BatchResult summary(
+      Optional<byte[]> next, long bytes, List<BlockRepair.Outcome> outcomes) {
+    List<DamagedObject> damaged = new ArrayList<>();
+    List<byte[]> undecided = new ArrayList<>();
     int repaired = 0;
     for (BlockRepair.Outcome outcome : outcomes) {
       byte[] key = outcome.object().key();
-      if (outcome.wasMended() && outcome.missing() == 0) {
+      if (outcome.wasRepaired() && outcome.missing() == 0) {
         repaired++;
-        copy.faults().tellOfMending(name(key), outcome.place(), outcome.cause());
+        copy.faults().reportRepair(name(key), outcome.diskPosition(), outcome.cause());
       }
       if (outcome.mustWait()) {
-        unknown.add(key);
+        undecided.add(key);
       } else {
         damage(outcome).ifPresent(damaged::add);
       }
     }
     copy.repaired().add(repaired);
-    return new Found(next, outcomes.size(), bytes, repaired, damaged, unknown);
+    return new BatchResult(next, outcomes.size(), bytes, repaired, damaged, undecided);
   }
 
-  private Optional<Damaged> damage(BlockRepair.Outcome outcome) {
+  private Optional<DamagedObject> damage(BlockRepair.Outcome outcome) {
     byte[] key = outcome.object().key();
     int missing = outcome.missing();
     if (missing > 0) {
       String more = missing > 1 ? ", as do " + (missing - 1) + " other blocks" : "";
-      return Optional.of(new Damaged(key, outcome.place(), outcome.cause() + more));
+      return Optional.of(new DamagedObject(key, outcome.diskPosition(), outcome.cause() + more));
     }
-    if (BlockMap.decode(outcome.object().value()).hasLost()) {
-      return Optional.of(new Damaged(key, "", "has blocks marked as lost"));
+    if (BlockMap.decode(outcome.object().value()).hasLostBlocks()) {
+      return Optional.of(new DamagedObject(key, "", "has blocks marked as lost"));
     }
-    return copy.hasInlineOf(key)
+    return copy.verifyInline(key)
         ? Optional.empty()
-        : Optional.of(new Damaged(key, "inline-block", "is missing or corrupt"));
+        : Optional.of(new DamagedObject(key, "inline-block", "is missing or corrupt"));
   }
 
   /** Logs a damaged object, unless this replica's index may lag. */
-  void tell(Damaged d) {
+  void report(DamagedObject d) {
     if (copy.role().hasCurrentIndex()) {
-      copy.faults().tellOfDamage(ObjectKeys.fileIn(d.key()), name(d.key()), d.place(), d.how());
+      copy.faults()
+          .reportDamage(ObjectIndexKeys.fileIn(d.key()), name(d.key()), d.location(), d.cause());
     }
   }
 
   private String name(byte[] key) {
     return "file="
-        + ObjectKeys.fileIn(key)
+        + ObjectIndexKeys.fileIn(key)
         + " object="
-        + ObjectKeys.objectIn(key)
+        + ObjectIndexKeys.objectIn(key)
         + " osd="
         + copy.osd();
   }
 
   private static long bytesOf(byte[] record) {
     return Math.max(
-        LEAST_BYTES, (long) BlockMap.decode(record).allocatedBlocks() * BlockMap.BLOCK_BYTES);
+        MIN_CHARGED_BYTES, (long) BlockMap.decode(record).allocatedBlocks() * BlockMap.BLOCK_BYTES);
   }
 
   /** Whether a damaged object still exists and has no known good replica. */
   boolean isDamaged(byte[] key) throws IOException {
-    Found found = read(key, 1, other -> Arrays.equals(key, other));
-    if (copy.disk().hasCopies()) { // it may have been found while this node was a follower
-      found.damaged().forEach(this::tell);
+    BatchResult batchResult = read(key, 1, other -> Arrays.equals(key, other));
+    if (copy.disk().isReplicated()) { // it may have been found while this node was a follower
+      batchResult.damaged().forEach(this::report);
     }
-    return !found.damaged().isEmpty() || !found.unknown().isEmpty();
+    return !batchResult.damaged().isEmpty() || !batchResult.undecided().isEmpty();
   }
 }

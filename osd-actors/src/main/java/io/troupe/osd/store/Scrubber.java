@@ -21,32 +21,32 @@ import org.slf4j.LoggerFactory;
  */
 public final class Scrubber implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   /**
    * The scrub results since the process started.
    *
-   * @param mended locations repaired by the scrub or by any other read
+   * @param repaired locations repaired by the scrub or by any other read
    * @param damagedObjects objects that are unreadable
    */
-  public record Found(long readBytes, long mended, int damagedObjects) {
-    public static final Found NOTHING = new Found(0, 0, 0);
+  public record ScrubStats(long readBytes, long repaired, int damagedObjects) {
+    public static final ScrubStats NOTHING = new ScrubStats(0, 0, 0);
   }
 
   private final Duration interval;
   private final InstantSource clock;
   private final Consumer<FileId> damaged;
-  private final Map<StoredCopy, Scrub> scrubs = new ConcurrentHashMap<>();
+  private final Map<ReplicaRepairContext, ReplicaScrubTask> scrubs = new ConcurrentHashMap<>();
   private final Set<ObjectStore> stores = ConcurrentHashMap.newKeySet();
   private final AtomicLong readBytes = new AtomicLong();
 
   /** The repairs in stores that have been closed. */
-  private final AtomicLong mendedBefore = new AtomicLong();
+  private final AtomicLong repairedByRemoved = new AtomicLong();
 
   /** Disk operations that bypass the node's own stores. */
-  private final LongAdder uses = new LongAdder();
+  private final LongAdder activityCount = new LongAdder();
 
-  private final Use use;
+  private final DiskActivityMonitor diskActivityMonitor;
   private final Thread thread;
   private boolean closed;
 
@@ -60,27 +60,27 @@ public final class Scrubber implements AutoCloseable {
     this.interval = interval;
     this.clock = clock;
     this.damaged = damaged;
-    this.use = new Use(this::uses, clock.millis());
+    this.diskActivityMonitor = new DiskActivityMonitor(this::activityCount, clock.millis());
     this.thread = Thread.ofPlatform().name("osd-scrub").daemon().start(this::work);
   }
 
   /** Watches a store until it is removed, and scrubs it unless it belongs to a replica set. */
   public void add(ObjectStore store) {
-    store.faults().tellDamagedFilesTo(damaged);
+    store.faults().setDamageListener(damaged);
     stores.add(store);
-    if (!store.hasCopies()) {
+    if (!store.isReplicated()) {
       add(store.copy());
     }
   }
 
   /** Scrubs a copy until it is removed. */
-  public void add(StoredCopy copy) {
-    copy.faults().tellDamagedFilesTo(damaged);
+  public void add(ReplicaRepairContext copy) {
+    copy.faults().setDamageListener(damaged);
     if (interval.isZero()) {
       return;
     }
     try {
-      scrubs.put(copy, new Scrub(copy, interval, clock.millis()));
+      scrubs.put(copy, new ReplicaScrubTask(copy, interval, clock.millis()));
       synchronized (this) {
         notifyAll();
       }
@@ -92,66 +92,66 @@ public final class Scrubber implements AutoCloseable {
   /** To be called before the store is closed. */
   public void remove(ObjectStore store) {
     stores.remove(store);
-    if (!store.hasCopies()) {
+    if (!store.isReplicated()) {
       remove(store.copy());
     }
   }
 
   /** Stops scrubbing a replica. May block briefly. */
-  public void remove(StoredCopy copy) {
-    Scrub scrub = scrubs.remove(copy);
+  public void remove(ReplicaRepairContext copy) {
+    ReplicaScrubTask scrub = scrubs.remove(copy);
     if (scrub != null) {
-      scrub.end();
-      mendedBefore.addAndGet(copy.repaired().sum());
+      scrub.stop();
+      repairedByRemoved.addAndGet(copy.repaired().sum());
     }
   }
 
   /** Records an operation on the node's disk. */
-  public void used() {
-    uses.increment();
+  public void recordActivity() {
+    activityCount.increment();
   }
 
-  public Found found() {
-    return new Found(
+  public ScrubStats stats() {
+    return new ScrubStats(
         readBytes.get(),
-        mendedBefore.get() + scrubs.keySet().stream().mapToLong(c -> c.repaired().sum()).sum(),
-        scrubs.values().stream().mapToInt(Scrub::damaged).sum());
+        repairedByRemoved.get() + scrubs.keySet().stream().mapToLong(c -> c.repaired().sum()).sum(),
+        scrubs.values().stream().mapToInt(ReplicaScrubTask::damaged).sum());
   }
 
   /** Must not be interrupted, because that would close the files that it shares with the stores. */
   private void work() {
     try {
-      while (!rest(step())) {}
+      while (!pause(step())) {}
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   private Duration step() {
-    Duration rest = ScrubCore.LONGEST_REST;
-    boolean isBusy = use.isBusy(clock.millis());
-    for (StoredCopy copy : List.copyOf(scrubs.keySet())) {
-      Scrub scrub = scrubs.get(copy);
+    Duration pause = ScrubScheduler.MAX_PAUSE;
+    boolean isBusy = diskActivityMonitor.isBusy(clock.millis());
+    for (ReplicaRepairContext copy : List.copyOf(scrubs.keySet())) {
+      ReplicaScrubTask scrub = scrubs.get(copy);
       if (scrub != null) {
-        rest = shorter(rest, step(copy, scrub, isBusy));
+        pause = shorter(pause, step(copy, scrub, isBusy));
       }
     }
-    return rest;
+    return pause;
   }
 
-  private long uses() {
-    return uses.sum() + stores.stream().mapToLong(ObjectStore::uses).sum();
+  private long activityCount() {
+    return activityCount.sum() + stores.stream().mapToLong(ObjectStore::activityCount).sum();
   }
 
-  private Duration step(StoredCopy copy, Scrub scrub, boolean isBusy) {
+  private Duration step(ReplicaRepairContext copy, ReplicaScrubTask scrub, boolean isBusy) {
     try {
       return scrub.step(clock.millis(), isBusy, readBytes::addAndGet);
     } catch (RuntimeException | OutOfMemoryError e) { // the other stores must still be scrubbed
       if (scrubs.containsKey(copy)) {
-        copy.faults().tell(String.valueOf(e), "a scrub step failed: " + e);
+        copy.faults().reportFault(String.valueOf(e), "a scrub step failed: " + e);
         LOG.debug("osd={} event=not-checked", copy.osd(), e);
       }
-      return ScrubCore.LONGEST_REST;
+      return ScrubScheduler.MAX_PAUSE;
     }
   }
 
@@ -160,7 +160,7 @@ public final class Scrubber implements AutoCloseable {
   }
 
   /** Waits, and returns whether the scrubber is closed. */
-  private synchronized boolean rest(Duration time) throws InterruptedException {
+  private synchronized boolean pause(Duration time) throws InterruptedException {
     if (!closed && time.isPositive()) {
       TimeUnit.NANOSECONDS.timedWait(this, time.toNanos());
     }
@@ -176,7 +176,7 @@ public final class Scrubber implements AutoCloseable {
     }
     List.copyOf(scrubs.keySet()).forEach(this::remove);
     try {
-      boolean ignored = thread.join(CLOSE_LIMIT);
+      boolean ignored = thread.join(CLOSE_TIMEOUT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

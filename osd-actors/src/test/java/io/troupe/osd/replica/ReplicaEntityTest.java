@@ -7,21 +7,21 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.id.Boot;
+import io.troupe.actors.id.BootId;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Reference;
+import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.Referral;
-import io.troupe.actors.stream.Responder;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.OsdSettings;
-import io.troupe.osd.store.Extract;
-import io.troupe.osd.store.SimStore;
-import io.troupe.osd.store.StoreFailure;
+import io.troupe.osd.store.ObjectReadPlan;
+import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.SimObjectStore;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -45,14 +45,14 @@ final class ReplicaEntityTest {
   private static final int OBJECT = 8192;
   private static final FileId FILE = new FileId(new VolumeId(new UUID(7, 8)), 42);
   private static final ReplicaLocation LOCATION =
-      new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(SimStore.OSD));
+      new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(SimObjectStore.OSD));
   private static final OsdSettings SETTINGS =
       new OsdSettings(1 << 20, 0, 1 << 20, Duration.ofHours(1), 8, 4, 10, Duration.ofSeconds(3));
-  private static final Duration A_MOMENT = Duration.ofMillis(60);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(60);
 
   private final ActorTestKit kit = ActorTestKit.create();
 
-  private final SimStore store = new SimStore();
+  private final SimObjectStore store = new SimObjectStore();
   private final TestProbe<Result<Done>> done = kit.createTestProbe();
   private ActorRef<ReplicaCommand> replica = start(Runnable::run);
 
@@ -69,12 +69,12 @@ final class ReplicaEntityTest {
             () -> store.open(FILE),
             SETTINGS,
             disk,
-            ReplicaEntity.Service.ALWAYS,
+            ReplicaEntity.ServingState.ALWAYS,
             self -> self.tell(new ReplicaEntity.Stop())));
   }
 
   @Test
-  void answersUntilItsShardLetsItGo() {
+  void repliesUntilPassivated() {
     TestProbe<ActorRef<ReplicaCommand>> shard = kit.createTestProbe();
     FileId other = new FileId(FILE.volume(), 43);
     ActorRef<ReplicaCommand> leaving =
@@ -83,10 +83,10 @@ final class ReplicaEntityTest {
                 () -> store.open(other),
                 SETTINGS,
                 Runnable::run,
-                ReplicaEntity.Service.ALWAYS,
+                ReplicaEntity.ServingState.ALWAYS,
                 shard.ref()::tell));
 
-    leaving.tell(new ReplicaEntity.Leave());
+    leaving.tell(new ReplicaEntity.Passivate());
     leaving.tell(new ReplicaCommand.Delete(done.ref()));
 
     shard.expectMessage(Duration.ofSeconds(60), leaving);
@@ -94,7 +94,7 @@ final class ReplicaEntityTest {
   }
 
   /** Records a reply: data or an errno. */
-  private static final class Answered implements Responder {
+  private static final class RecordingResponder implements ObjectResponder {
     @Override
     public boolean begin() {
       return true;
@@ -136,19 +136,19 @@ final class ReplicaEntityTest {
     }
   }
 
-  private Answered send(
+  private RecordingResponder send(
       ObjectRequest.Kind kind, int object, int at, int length, int epoch, MemorySegment payload) {
-    Answered a = new Answered();
+    RecordingResponder a = new RecordingResponder();
     replica.tell(
-        new ObjectTask(new ObjectRequest(kind, FILE, object, at, length, epoch, 1), payload, a));
+        new ObjectIoTask(new ObjectRequest(kind, FILE, object, at, length, epoch, 1), payload, a));
     return a;
   }
 
-  private Answered read(int object, int at, int length) {
+  private RecordingResponder read(int object, int at, int length) {
     return send(ObjectRequest.Kind.READ, object, at, length, 0, MemorySegment.NULL);
   }
 
-  private Answered write(int epoch, int object, int at, int... values) {
+  private RecordingResponder write(int epoch, int object, int at, int... values) {
     byte[] data = new byte[values.length];
     for (int i = 0; i < values.length; i++) {
       data[i] = (byte) values[i];
@@ -191,7 +191,7 @@ final class ReplicaEntityTest {
 
   /** The redirect could point to stale blocks, because the next master may have written. */
   @Test
-  void whoServesNoMoreSendsNoReaderToAnother() throws Exception {
+  void deposedMasterDoesNotRedirectReads() throws Exception {
     write(0, 0, 0, 1, 1).ok();
     AtomicBoolean serves = new AtomicBoolean(true);
     AtomicBoolean isDeposed = new AtomicBoolean();
@@ -202,52 +202,53 @@ final class ReplicaEntityTest {
                 () -> store.open(FILE),
                 SETTINGS,
                 Runnable::run,
-                new ReplicaEntity.Service() {
+                new ReplicaEntity.ServingState() {
                   @Override
                   public boolean serves() {
                     return serves.get();
                   }
 
                   @Override
-                  public boolean isOver() {
+                  public boolean hasEnded() {
                     return false;
                   }
 
                   @Override
-                  public Optional<Reference> refer(Extract range, Referral reader) {
+                  public Optional<ReadRedirect> redirect(ObjectReadPlan range, Referral reader) {
                     serves.set(!isDeposed.get());
                     return Optional.of(
-                        new Reference(new NodeId(new UUID(0, 1)), 0, range.answer(), List.of()));
+                        new ReadRedirect(
+                            new NodeId(new UUID(0, 1)), 0, range.replyMetadata(), List.of()));
                   }
                 },
                 self -> self.tell(new ReplicaEntity.Stop())));
 
-    assertThat(readReferred().failed()).isEqualTo(Errno.EREMOTE);
+    assertThat(readAllowingRedirect().failed()).isEqualTo(Errno.EREMOTE);
     isDeposed.set(true);
-    assertThat(readReferred().failed()).isEqualTo(Errno.EREMCHG);
+    assertThat(readAllowingRedirect().failed()).isEqualTo(Errno.EREMCHG);
   }
 
-  private Answered readReferred() {
-    Answered a = new Answered();
+  private RecordingResponder readAllowingRedirect() {
+    RecordingResponder a = new RecordingResponder();
     ObjectRequest request =
         new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 2, 0, 1)
             .with(Optional.of(new Referral(Referral.Step.ASKS, 1, 1)));
-    replica.tell(new ObjectTask(request, MemorySegment.NULL, a));
+    replica.tell(new ObjectIoTask(request, MemorySegment.NULL, a));
     return a;
   }
 
   @Test
-  void aWriteWaitsForTheReadsBeforeItAndHoldsUpWhatComesBehind() throws Exception {
+  void writeWaitsForEarlierReadsAndBlocksLaterOnes() throws Exception {
     write(0, 0, 0, 1, 1).ok();
     LinkedBlockingQueue<Runnable> disk = new LinkedBlockingQueue<>();
     assertOk(sync());
     kit.stop(replica);
     replica = start(disk::add);
 
-    Answered first = read(0, 0, 2);
-    Answered beside = read(0, 0, 2);
-    Answered write = write(0, 0, 0, 2, 2);
-    Answered behind = read(0, 0, 2);
+    RecordingResponder first = read(0, 0, 2);
+    RecordingResponder beside = read(0, 0, 2);
+    RecordingResponder write = write(0, 0, 0, 2, 2);
+    RecordingResponder behind = read(0, 0, 2);
 
     Runnable one = disk.poll(5, TimeUnit.SECONDS);
     Runnable two = disk.poll(5, TimeUnit.SECONDS);
@@ -255,7 +256,7 @@ final class ReplicaEntityTest {
     assertThat(two).isNotNull();
     assertThat(write.bytes).isNotDone();
     one.run();
-    assertThat(disk.poll(A_MOMENT.toMillis(), TimeUnit.MILLISECONDS)).isNull();
+    assertThat(disk.poll(SHORT_WAIT.toMillis(), TimeUnit.MILLISECONDS)).isNull();
     assertThat(write.bytes).isNotDone();
     two.run();
     write.ok();
@@ -268,11 +269,11 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void tooManyWhoWaitAreRefused() throws Exception {
+  void fullQueueRefusesRequests() throws Exception {
     LinkedBlockingQueue<Runnable> disk = new LinkedBlockingQueue<>();
     kit.stop(replica);
     replica = start(disk::add);
-    Answered held = read(0, 0, 1);
+    RecordingResponder held = read(0, 0, 1);
     for (int i = 0; i < SETTINGS.maxWaiting(); i++) {
       write(0, 0, 0, i);
     }
@@ -286,14 +287,14 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void readsAndWritesGoOnDuringASyncAndTheNextSyncIsAnotherCommit() throws Exception {
+  void ioContinuesDuringASyncAndTheNextSyncCommitsSeparately() throws Exception {
     write(0, 0, 0, 1).ok();
     store.hold(true);
     TestProbe<Result<Synced>> first = sync();
     write(0, 0, 1, 2).ok();
     assertThat(read(0, 0, 2).ok()).containsExactly(1, 2);
     TestProbe<Result<Synced>> second = sync();
-    first.expectNoMessage(A_MOMENT);
+    first.expectNoMessage(SHORT_WAIT);
     assertThat(store.heldCommits()).isEqualTo(1);
 
     store.hold(false);
@@ -305,15 +306,15 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void aTruncateWaitsForTheSyncUnderWayAndWritesForTheTruncate() throws Exception {
+  void truncateWaitsForTheRunningSyncAndBlocksWrites() throws Exception {
     write(0, 0, 0, 1, 1).ok();
     write(0, 5, 0, 5).ok();
     store.hold(true);
     TestProbe<Result<Synced>> sync = sync();
     TestProbe<Result<Done>> truncate = truncate(1, 1);
-    Answered late = write(0, 0, 1, 9);
-    Answered next = write(1, 0, 2, 3);
-    truncate.expectNoMessage(A_MOMENT);
+    RecordingResponder late = write(0, 0, 1, 9);
+    RecordingResponder next = write(1, 0, 2, 3);
+    truncate.expectNoMessage(SHORT_WAIT);
     assertOk(truncate(0, 0)); // a liveness probe does not wait for the disk
     assertThat(store.heldCommits()).isEqualTo(1);
     assertThat(late.errno).isNotDone();
@@ -338,7 +339,7 @@ final class ReplicaEntityTest {
     TestProbe<Result<Synced>> sync = sync();
     write(0, 3, 0, 1).ok();
     replica.tell(new ReplicaCommand.Delete(done.getRef()));
-    done.expectNoMessage(A_MOMENT);
+    done.expectNoMessage(SHORT_WAIT);
 
     store.hold(false);
 
@@ -370,8 +371,8 @@ final class ReplicaEntityTest {
     TestProbe<Result<Done>> truncate = truncate(1, 1);
     TestProbe<Result<Done>> again = truncate(1, 1);
     TestProbe<Result<Synced>> sync = sync();
-    Answered read = read(0, 0, 2);
-    again.expectNoMessage(A_MOMENT);
+    RecordingResponder read = read(0, 0, 2);
+    again.expectNoMessage(SHORT_WAIT);
     sync.expectNoMessage(Duration.ZERO);
     assertThat(read.bytes).isNotDone();
 
@@ -384,7 +385,7 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void noRoomForTheIndexIsToldAndTriedAgain() throws Exception {
+  void fullIndexReturnsEnospcAndALaterSyncSucceeds() throws Exception {
     write(0, 0, 0, 1, 1).ok();
     store.refuse(Optional.of(StoreException.Kind.NO_SPACE));
     assertFailed(sync(), Errno.ENOSPC);
@@ -400,7 +401,7 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void changedObjectsHaveABoundWhereTheIndexHasNoRoom() throws Exception {
+  void dirtyObjectsAreBoundedWhileTheIndexIsFull() throws Exception {
     read(0, 0, 1).ok(); // opening a new file needs a commit, too
     store.refuse(Optional.of(StoreException.Kind.NO_SPACE));
     for (int o = 0; o < SETTINGS.maxDirtyObjects(); o++) {
@@ -413,7 +414,7 @@ final class ReplicaEntityTest {
 
   @Test
   void punchesDoNotRewriteMoreInlineDataThanACommitHolds() throws Exception {
-    SimStore inlining = new SimStore(64);
+    SimObjectStore inlining = new SimObjectStore(64);
     inlining.limitCommits(5_000);
     replica =
         kit.spawn(
@@ -421,7 +422,7 @@ final class ReplicaEntityTest {
                 () -> inlining.open(FILE),
                 SETTINGS,
                 Runnable::run,
-                ReplicaEntity.Service.ALWAYS,
+                ReplicaEntity.ServingState.ALWAYS,
                 self -> {}));
     MemorySegment block = MemorySegment.ofArray(new byte[4096]).fill((byte) 7);
     for (int o = 0; o < 7; o++) {
@@ -443,7 +444,7 @@ final class ReplicaEntityTest {
     TestProbe<Result<Synced>> sync = sync();
     write(0, 0, 1, 2).ok();
     replica.tell(new ReplicaEntity.Stop());
-    done.expectNoMessage(A_MOMENT);
+    done.expectNoMessage(SHORT_WAIT);
 
     store.hold(false);
 
@@ -454,7 +455,7 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void aReadTellsThatTheFileWasTruncated() throws Exception {
+  void readReturnsTheTruncateEpoch() throws Exception {
     write(0, 0, 0, 1, 2).ok();
     assertThat(read(0, 0, 2).truncateEpoch.get(60, TimeUnit.SECONDS)).isZero();
 
@@ -465,7 +466,7 @@ final class ReplicaEntityTest {
 
   /** A continuous writer must not keep the entity from stopping. */
   @Test
-  void whileItStopsItTakesSyncsAndNoWrites() throws Exception {
+  void stoppingEntityAcceptsOnlySyncs() throws Exception {
     write(0, 0, 0, 1).ok();
     store.hold(true);
     replica.tell(new ReplicaEntity.Stop());
@@ -473,7 +474,7 @@ final class ReplicaEntityTest {
     assertThat(write(0, 0, 1, 2).failed()).isEqualTo(Errno.EBUSY);
     assertThat(read(0, 0, 1).failed()).isEqualTo(Errno.EBUSY);
     TestProbe<Result<Synced>> sync = sync();
-    sync.expectNoMessage(A_MOMENT);
+    sync.expectNoMessage(SHORT_WAIT);
     store.hold(false);
 
     assertOk(sync);
@@ -481,7 +482,7 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void whoAsksForTheDiskAtOnceGetsItBehindThoseWhoDoNot() throws Exception {
+  void strictSyncFlushesAfterADeferredSync() throws Exception {
     write(0, 0, 0, 1).ok();
     assertOk(sync(true));
     assertThat(store.isSynced()).isFalse();
@@ -493,7 +494,7 @@ final class ReplicaEntityTest {
 
   /** Entities are passivated by the thousand, and no client waits for their syncs. */
   @Test
-  void aStopLeavesItToALaterSyncOfTheDisk() throws Exception {
+  void stopCommitsWithoutFlushingTheDisk() throws Exception {
     write(0, 0, 0, 1).ok();
 
     replica.tell(new ReplicaEntity.Stop());
@@ -505,7 +506,7 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void ofSyncsThatWaitTogetherTheStrictestCounts() throws Exception {
+  void groupedSyncsUseTheStrictestDurability() throws Exception {
     write(0, 0, 0, 1).ok();
     store.hold(true);
     TestProbe<Result<Synced>> first = sync(true);
@@ -523,7 +524,7 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void aStopGivesUpWhereTheIndexIsFullForGood() throws Exception {
+  void stopDropsUnsyncedDataIfTheIndexStaysFull() throws Exception {
     long incarnation = incarnation();
     write(0, 0, 0, 1).ok();
     assertOk(sync());
@@ -540,17 +541,17 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void writesAndSyncsTellTheIncarnationWhichANormalStopKeepsAndACrashDoesNot() throws Exception {
-    Answered write = write(0, 0, 0, 1);
+  void incarnationSurvivesACleanStopButNotACrash() throws Exception {
+    RecordingResponder write = write(0, 0, 0, 1);
     long incarnation = write.incarnation.get(5, TimeUnit.SECONDS);
     assertThat(sync().receiveMessage())
-        .isEqualTo(Result.ok(new Synced(incarnation, Boot.ID, true)));
+        .isEqualTo(Result.ok(new Synced(incarnation, BootId.ID, true)));
     write(0, 0, 0, 2).ok();
     replica.tell(new ReplicaEntity.Stop());
     done.expectTerminated(replica, Duration.ofSeconds(5));
     replica = start(Runnable::run);
     assertThat(sync().receiveMessage())
-        .isEqualTo(Result.ok(new Synced(incarnation, Boot.ID, true)));
+        .isEqualTo(Result.ok(new Synced(incarnation, BootId.ID, true)));
     assertThat(read(0, 0, 1).ok()).containsExactly(2);
 
     write(0, 0, 0, 3).ok();
@@ -558,20 +559,20 @@ final class ReplicaEntityTest {
     replica = start(Runnable::run);
 
     assertThat(sync().receiveMessage())
-        .isNotEqualTo(Result.ok(new Synced(incarnation, Boot.ID, true)));
+        .isNotEqualTo(Result.ok(new Synced(incarnation, BootId.ID, true)));
     assertThat(read(0, 0, 1).ok()).containsExactly(2);
   }
 
   @Test
-  void aCommitThatFailsEndsTheEntityAndTheNextOneTellsWhatIsLost() throws Exception {
+  void failedCommitStopsTheEntityAndChangesTheIncarnation() throws Exception {
     write(0, 0, 0, 1).ok();
     assertOk(sync());
-    Answered lost = write(0, 0, 0, 2);
+    RecordingResponder lost = write(0, 0, 0, 2);
     lost.ok();
     store.hold(true);
     TestProbe<Result<Done>> truncate = truncate(1, 0);
-    Answered waits = write(1, 0, 0, 1);
-    truncate.expectNoMessage(A_MOMENT);
+    RecordingResponder waits = write(1, 0, 0, 1);
+    truncate.expectNoMessage(SHORT_WAIT);
     store.failHeld(StoreException.Kind.FAILED);
 
     assertFailed(truncate, Errno.EIO);
@@ -591,7 +592,7 @@ final class ReplicaEntityTest {
   }
 
   @Test
-  void aBusyLogIsNoFullDisk() throws Exception {
+  void syncIsRetriedWhileTheLogIsOverloaded() throws Exception {
     write(0, 0, 0, 1).ok();
     store.refuse(Optional.of(StoreException.Kind.OVERLOADED));
     TestProbe<Result<Synced>> sync = sync();
@@ -605,10 +606,10 @@ final class ReplicaEntityTest {
 
   /** Otherwise the retried commit would grow until it is too large for the log. */
   @Test
-  void changedObjectsHaveABoundWhereTheLogIsBusy() throws Exception {
+  void dirtyObjectsAreBoundedWhileTheLogIsOverloaded() throws Exception {
     store.refuse(Optional.of(StoreException.Kind.OVERLOADED));
     int most = 2 * SETTINGS.maxDirtyObjects();
-    List<Answered> writes = new ArrayList<>();
+    List<RecordingResponder> writes = new ArrayList<>();
     write(0, 0, 0, 1).ok(); // waits until the entity has started
     for (int o = 0; o < 2 * most; o++) {
       writes.add(write(0, o, 0, 1));
@@ -618,13 +619,13 @@ final class ReplicaEntityTest {
 
     store.refuse(Optional.empty());
 
-    for (Answered w : writes) {
+    for (RecordingResponder w : writes) {
       CompletableFuture.anyOf(w.bytes, w.errno).get(60, TimeUnit.SECONDS);
     }
     assertOk(sync());
   }
 
-  private long incarnation() throws StoreFailure {
+  private long incarnation() throws ObjectStoreException {
     return store.open(FILE).incarnation();
   }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.StoreException;
-import io.troupe.osd.store.SimStore;
-import io.troupe.testkit.Seeds;
+import io.troupe.osd.store.SimObjectStore;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -41,23 +41,25 @@ final class ReplicaSimTest {
   }
 
   @Test
-  void filesAreWhatTheirClientsWereTold() {
-    Seeds.each(RUNS, seed -> new Run(seed, List.of()).go());
+  void filesMatchAcknowledgedOperations() {
+    SeededSimulationRunner.each(RUNS, seed -> new Simulation(seed, List.of()).go());
   }
 
   @ParameterizedTest
   @EnumSource(Rule.class)
-  void aRuleThatIsLeftOutIsMissed(Rule rule) {
-    assertThat(Seeds.anyFails(RUNS_WITHOUT_A_RULE, seed -> new Run(seed, List.of(rule)).go()))
+  void detectsEachDisabledRule(Rule rule) {
+    assertThat(
+            SeededSimulationRunner.anyFails(
+                RUNS_WITHOUT_A_RULE, seed -> new Simulation(seed, List.of(rule)).go()))
         .isTrue();
   }
 
-  private static final class Run {
+  private static final class Simulation {
     private final Random random;
     private final int prepared;
     private final boolean waitsForReads;
-    private final SimStore store;
-    private final List<SimFile> files = new ArrayList<>();
+    private final SimObjectStore store;
+    private final List<SimReplicaFile> files = new ArrayList<>();
     private long nextInode = 1;
     private int number;
 
@@ -67,11 +69,13 @@ final class ReplicaSimTest {
      */
     private boolean mayLeak;
 
-    Run(long seed, List<Rule> without) throws Exception {
+    Simulation(long seed, List<Rule> without) throws Exception {
       random = new Random(seed);
       prepared = (int) (seed % 2) * PREPARED;
       int inline = INLINE_BLOCKS[(int) (seed % INLINE_BLOCKS.length)];
-      store = SimStore.later(random.nextLong(), prepared, inline, seed % 4 < 2 ? 1000 : 1 << 20);
+      store =
+          SimObjectStore.stepwise(
+              random.nextLong(), prepared, inline, seed % 4 < 2 ? 1000 : 1 << 20);
       if (seed % 5 < 2) {
         store.stage((int) (seed % 5), 6, 8); // an object has two blocks
       }
@@ -83,19 +87,20 @@ final class ReplicaSimTest {
         store.syncNoCommits();
       }
       if (without.contains(Rule.WHAT_WAS_CUT_OFF_IS_REMEMBERED)) {
-        store.forgetCuts();
+        store.dropPendingTruncates();
       }
       if (without.contains(Rule.WHAT_WAS_CUT_OFF_IS_REMEMBERED_TWICE)) {
-        store.forgetCopiesOfCuts();
+        store.dropSecondCopies();
       }
       for (int i = 0; i < FILES; i++) {
         files.add(newFile());
       }
     }
 
-    private SimFile newFile() throws Exception {
+    private SimReplicaFile newFile() throws Exception {
       store.hold(false); // a new inode number may have to be recorded first
-      SimFile file = new SimFile(store, new FileId(VOLUME, nextInode++), random, waitsForReads);
+      SimReplicaFile file =
+          new SimReplicaFile(store, new FileId(VOLUME, nextInode++), random, waitsForReads);
       store.hold(true);
       return file;
     }
@@ -109,7 +114,7 @@ final class ReplicaSimTest {
       }
       settle();
       if (!mayLeak && random.nextInt(4) == 0) {
-        forget();
+        restartWithOutdatedIndex();
       } else if (!mayLeak && random.nextInt(3) > 0) {
         repair();
       } else {
@@ -118,7 +123,7 @@ final class ReplicaSimTest {
     }
 
     private void step(int i) throws Exception {
-      SimFile f = files.get(i);
+      SimReplicaFile f = files.get(i);
       switch (random.nextInt(32)) {
         case 0, 1, 2, 3, 4 -> f.write(++number);
         case 5 -> f.punch();
@@ -129,7 +134,7 @@ final class ReplicaSimTest {
         case 11 -> {
           if (f.isDeleted()) {
             mayLeak = true; // abandons any commit in flight
-            f.leave();
+            f.close();
             files.set(i, newFile());
           } else if (random.nextInt(3) == 0) {
             f.delete();
@@ -139,18 +144,18 @@ final class ReplicaSimTest {
         case 13, 14, 15 -> store.runSync();
         case 16, 17 -> store.runBackground();
         case 18, 19, 20 -> store.commit();
-        case 21 -> f.timePasses();
+        case 21 -> f.fireTimer();
         case 22 -> fault(f);
         default -> f.step();
       }
-      for (SimFile each : files) {
+      for (SimReplicaFile each : files) {
         if (!store.isDead()) {
-          each.replaceIfAtRest();
+          each.replaceIfStopped();
         }
       }
     }
 
-    private void fault(SimFile f) throws Exception {
+    private void fault(SimReplicaFile f) throws Exception {
       switch (random.nextInt(10)) {
         case 0, 1 -> store.losePowerSoon();
         case 2 -> {
@@ -183,7 +188,7 @@ final class ReplicaSimTest {
         store.kill();
       }
       mayLeak = false;
-      for (SimFile f : files) {
+      for (SimReplicaFile f : files) {
         store.hold(false);
         f.crashed(losesPower);
       }
@@ -195,16 +200,16 @@ final class ReplicaSimTest {
       store.heal();
       for (boolean more = true; more; ) {
         more = false;
-        for (SimFile f : files) {
+        for (SimReplicaFile f : files) {
           more |= f.step();
-          more |= f.timePasses();
-          f.replaceIfAtRest();
+          more |= f.fireTimer();
+          f.replaceIfStopped();
         }
         more |= store.runSync();
         more |= store.runBackground();
         more |= store.commit();
       }
-      for (SimFile f : files) {
+      for (SimReplicaFile f : files) {
         f.assertSettled();
       }
       if (!mayLeak) {
@@ -214,7 +219,7 @@ final class ReplicaSimTest {
 
     private void assertNothingLeaked() {
       // Unused preallocated blocks are freed at the next start.
-      assertThat(store.unknownBlocks())
+      assertThat(store.unreferencedBlocks())
           .as("blocks on the disk that nobody needs")
           .isBetween(0L, (long) prepared * store.segments());
       assertThat(store.hasNoStrayInlineBlocks()).as("inline blocks that nobody needs").isTrue();
@@ -223,67 +228,69 @@ final class ReplicaSimTest {
 
     private void removeAll() throws Exception {
       crash(true);
-      files.forEach(SimFile::delete);
+      files.forEach(SimReplicaFile::delete);
       settle();
-      clearWhatWasLeft();
+      purgeDeletedFiles();
       assertThat(store.objectsInIndex()).isZero();
       assertThat(store.allocatedBlocks()).isZero();
       assertThat(store.inlineBlocksHeld()).isZero();
     }
 
     /** Purges the objects of deleted files that have no entity. */
-    private void clearWhatWasLeft() throws Exception {
-      List<FileId> left = store.toBeCleared(); // starts the search
+    private void purgeDeletedFiles() throws Exception {
+      List<FileId> left = store.filesWithPendingWork(); // starts the search
       settle();
-      for (left = store.toBeCleared(); !left.isEmpty(); left = store.toBeCleared()) {
+      for (left = store.filesWithPendingWork();
+          !left.isEmpty();
+          left = store.filesWithPendingWork()) {
         for (FileId id : left) {
-          SimFile woken = new SimFile(store, id, random, waitsForReads);
+          SimReplicaFile woken = new SimReplicaFile(store, id, random, waitsForReads);
           files.add(woken);
           settle();
           files.remove(woken);
-          woken.leave();
+          woken.close();
         }
       }
     }
 
-    private void forget() throws Exception {
+    private void restartWithOutdatedIndex() throws Exception {
       files.forEach(f -> f.sync(false));
       settle();
       int commits = store.commits();
-      files.forEach(SimFile::leave);
+      files.forEach(SimReplicaFile::close);
       store.stop();
       store.startWith(random.nextInt(commits));
-      assertRightOrRefused();
+      assertCorrectOrEio();
     }
 
     /**
      * Discards a part of the index, as a repair does, while truncated objects are not yet purged.
      */
     private void repair() throws Exception {
-      files.forEach(SimFile::truncate);
-      boolean inOrder = random.nextBoolean();
-      if (inOrder) {
+      files.forEach(SimReplicaFile::truncate);
+      boolean isClean = random.nextBoolean();
+      if (isClean) {
         settle();
       }
       for (int i = random.nextInt(100); i > 0; i--) {
         files.get(random.nextInt(files.size())).step();
         boolean ignored = store.commit() || store.runSync();
       }
-      crash(!inOrder && random.nextBoolean());
-      files.forEach(SimFile::leave);
+      crash(!isClean && random.nextBoolean());
+      files.forEach(SimReplicaFile::close);
       // After a loss of power, blocks that were replaced just before may still be on the disk.
-      store.startRepaired(inOrder);
-      assertRightOrRefused();
+      store.startRepaired(isClean);
+      assertCorrectOrEio();
     }
 
-    private void assertRightOrRefused() throws Exception {
+    private void assertCorrectOrEio() throws Exception {
       store.hold(false);
-      files.forEach(SimFile::assertRightOrRefused);
-      for (SimFile f : files) {
-        f.clear();
-        f.assertRightOrRefused();
-        f.truncateAndWriteAnew();
-        f.assertRightOrRefused();
+      files.forEach(SimReplicaFile::assertCorrectOrEio);
+      for (SimReplicaFile f : files) {
+        f.purge();
+        f.assertCorrectOrEio();
+        f.truncateAndWrite();
+        f.assertCorrectOrEio();
       }
     }
   }

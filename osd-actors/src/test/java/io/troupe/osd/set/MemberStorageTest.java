@@ -14,8 +14,8 @@ import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.osd.store.BlockFile;
-import io.troupe.osd.store.BlockIndex;
-import io.troupe.osd.store.SimBlockDisk;
+import io.troupe.osd.store.ReferencedBlockIndex;
+import io.troupe.osd.store.SimSegmentDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -40,7 +40,7 @@ final class MemberStorageTest {
 
   @Test
   void onlyLastingDiskErrorsAreAFault() {
-    StorageHealth health = new StorageHealth();
+    StorageHealthMonitor health = new StorageHealthMonitor();
     health.failed(new IOException("once"));
     for (int s = 0; s < 300; s++) {
       assertThat(health.fault(s * SECOND)).isEmpty();
@@ -54,45 +54,47 @@ final class MemberStorageTest {
 
   @Test
   void aFailedSyncVoidsTheUnsyncedWritesOfAllOpenFiles() throws IOException {
-    SimBlockDisk disk = new SimBlockDisk(1);
-    LocalCopy copy = new LocalCopy(disk, 0);
+    SimSegmentDisk disk = new SimSegmentDisk(1);
+    LocalReplicaDisk copy = new LocalReplicaDisk(disk, 0);
     BlockFile file = copy.create(1);
     file.write(0, ByteBuffer.allocate(4096));
-    disk.inject(SimBlockDisk.Fault.IO_ERROR, 0);
+    disk.inject(SimSegmentDisk.Fault.IO_ERROR, 0);
     assertThatThrownBy(copy.open(1)::force).isInstanceOf(IOException.class);
 
     file.write(4096, ByteBuffer.allocate(4096));
     file.force();
 
-    long first = CopiedFile.location(1, 0);
+    long first = ReplicatedSegmentFile.location(1, 0);
     assertThat(copy.isDurable(first, first + 1)).isFalse();
     assertThat(copy.isDurable(first + 1, first + 2)).isTrue();
   }
 
   @Test
   void reportsOfBothReleasesAreUnderstoodByBoth() {
-    CopyState state = new CopyState(1, 2, 3, 4, true);
-    MemberReport report =
-        new MemberReport(
+    ReplicaWatermark state = new ReplicaWatermark(1, 2, 3, 4, true);
+    ReplicaStatusReport report =
+        new ReplicaStatusReport(
             state,
             true,
-            new MemberReport.Progress(5, 6, Set.of(new NodeId(new UUID(7, 8))), 9),
-            StorageHealth.State.SLOW,
+            new ReplicaStatusReport.Progress(5, 6, Set.of(new NodeId(new UUID(7, 8))), 9),
+            StorageHealthMonitor.State.SLOW,
             true);
     ByteBuffer block = ByteBuffer.allocate(4096);
 
-    assertThat(MemberReport.decode(block)).isEmpty();
-    assertThat(MemberReport.decode(state.encode(block.clear()).clear()))
-        .contains(MemberReport.ofOldRelease(state));
+    assertThat(ReplicaStatusReport.decode(block)).isEmpty();
+    assertThat(ReplicaStatusReport.decode(state.encode(block.clear()).clear()))
+        .contains(ReplicaStatusReport.ofOldRelease(state));
     report.encode(block.clear());
-    assertThat(MemberReport.decode(block.clear())).contains(report);
-    assertThat(CopyState.decode(block.clear())).contains(state);
+    assertThat(ReplicaStatusReport.decode(block.clear())).contains(report);
+    assertThat(ReplicaWatermark.decode(block.clear())).contains(state);
   }
 
   @Test
   void recordsOfAGroupWithoutAStateCannotBeRead() throws IOException {
     try (Store store = Store.open(dir, StoreOptions.small())) {
-      BlockIndex index = new BlockIndex(new MemberRecords(1, GroupStore.of(store), new GroupId(1)));
+      ReferencedBlockIndex index =
+          new ReferencedBlockIndex(
+              new ReadOnlyReplicaRecords(1, GroupStore.of(store), new GroupId(1)));
 
       assertThatThrownBy(() -> index.scan(KEY, 1)).hasMessageContaining("being replaced");
     }
@@ -101,8 +103,8 @@ final class MemberStorageTest {
   @Test
   void aScrubFindsAFlippedBitInACachedTable() throws IOException {
     try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
-      Path table = writeTable(store, store.index(GroupRecords.name(1, "osd.inline")));
-      TableScrub scrub = new TableScrub(store, 1, Duration.ofSeconds(10), 0);
+      Path table = writeTable(store, store.index(ReplicatedRecordStore.name(1, "osd.inline")));
+      IndexTableScrubber scrub = new IndexTableScrubber(store, 1, Duration.ofSeconds(10), 0);
       scrub.step(10 * SECOND);
       scrub.step(15 * SECOND);
 
@@ -118,7 +120,7 @@ final class MemberStorageTest {
     try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
       Path table = writeTable(store, index(store, 0));
       flipBit(table);
-      TableScrub scrub = new TableScrub(store, 1, Duration.ofDays(7), 0);
+      IndexTableScrubber scrub = new IndexTableScrubber(store, 1, Duration.ofDays(7), 0);
 
       Path moved = Files.move(table, dir.resolve("moved"));
       assertThatThrownBy(() -> scrub.step(HOUR)).isInstanceOf(NoSuchFileException.class);
@@ -133,7 +135,7 @@ final class MemberStorageTest {
     try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
       flipBit(writeTable(store, index(store, 0)));
       Files.delete(writeTable(store, index(store, 1)));
-      TableScrub scrub = new TableScrub(store, 1, Duration.ofDays(7), 0);
+      IndexTableScrubber scrub = new IndexTableScrubber(store, 1, Duration.ofDays(7), 0);
 
       assertThat(errorsOfFirstRound(scrub))
           .hasSize(6)
@@ -144,7 +146,7 @@ final class MemberStorageTest {
     }
   }
 
-  private static List<IOException> errorsOfFirstRound(TableScrub scrub) {
+  private static List<IOException> errorsOfFirstRound(IndexTableScrubber scrub) {
     List<IOException> errors = new ArrayList<>();
     for (long now = HOUR; now < 2 * HOUR; now += SECOND) {
       try {
@@ -157,7 +159,7 @@ final class MemberStorageTest {
   }
 
   private static Index index(Store store, int position) {
-    return store.index(GroupRecords.ranges(1).ranges().get(position).index());
+    return store.index(ReplicatedRecordStore.ranges(1).ranges().get(position).index());
   }
 
   /** Writes the only table of an index, and reads it into the cache. */

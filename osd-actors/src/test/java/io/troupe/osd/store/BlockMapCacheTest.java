@@ -40,7 +40,7 @@ final class BlockMapCacheTest {
   }
 
   @Test
-  void theLeastRecentlyUsedOfAllFilesGoesFirst() {
+  void evictsTheLeastRecentlyUsedMapOfAnyFile() {
     BlockMapCache cache = new BlockMapCache(3L * ONE);
     cache.put(file(1), 0, map(BLOCKS));
     cache.put(file(2), 0, map(BLOCKS));
@@ -69,7 +69,7 @@ final class BlockMapCacheTest {
   }
 
   @Test
-  void smallMapsLeaveRoomForMore() {
+  void cacheHoldsMoreSmallMaps() {
     BlockMapCache cache = new BlockMapCache(2L * ONE);
     for (int i = 0; i < 10; i++) {
       cache.put(file(1), i, map(1));
@@ -90,7 +90,7 @@ final class BlockMapCacheTest {
   }
 
   @Test
-  void whatIsRemovedOrDroppedIsNotFoundAndNeedsNoRoom() {
+  void removedMapsReleaseTheirBytes() {
     BlockMapCache cache = new BlockMapCache(10L * ONE);
     for (int i = 0; i < 3; i++) {
       cache.put(file(1), i, map(BLOCKS));
@@ -108,7 +108,7 @@ final class BlockMapCacheTest {
   }
 
   @Test
-  void aMapLargerThanAllRoomStaysOut() {
+  void mapLargerThanTheCacheIsNotKept() {
     BlockMapCache cache = new BlockMapCache(ONE - 1);
     cache.put(file(1), 0, map(BLOCKS));
 
@@ -117,7 +117,7 @@ final class BlockMapCacheTest {
   }
 
   @Test
-  void ownersOnSeveralThreadsKeepTheBooksRight() throws Exception {
+  void sizeStaysCorrectUnderConcurrentUse() throws Exception {
     int threads = 4;
     BlockMapCache cache = new BlockMapCache(5L * ONE);
     CountDownLatch start = new CountDownLatch(threads);

@@ -10,7 +10,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
-import io.troupe.testkit.TestLength;
+import io.troupe.testkit.SuiteLength;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class LargeFileTest {
   private static final int BLOCK = 4096;
   private static final int MIB = 1 << 20;
-  private static final long MOST_BYTES = 128L << 20;
+  private static final long MAX_HEAP_GROWTH_BYTES = 128L << 20;
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
   private static final FileId FILE = new FileId(new VolumeId(new UUID(7, 8)), 42);
 
@@ -47,7 +47,7 @@ final class LargeFileTest {
     private final int step;
 
     Shape(int objects, int fewer, int objectBytes, int step) {
-      this.objects = TestLength.of(fewer, objects);
+      this.objects = SuiteLength.of(fewer, objects);
       this.objectBytes = objectBytes;
       this.step = step;
     }
@@ -56,8 +56,8 @@ final class LargeFileTest {
       return objects / step;
     }
 
-    int writtenAtOnce() {
-      return step == 1 && TestLength.isFull() ? objectBytes : BLOCK;
+    int bytesPerWrite() {
+      return step == 1 && SuiteLength.isFull() ? objectBytes : BLOCK;
     }
 
     ReplicaLocation location() {
@@ -73,53 +73,53 @@ final class LargeFileTest {
     return r.totalMemory() - r.freeMemory();
   }
 
-  private static long commit(FileObjects f, CompletionStage<Void> commit) throws Exception {
+  private static long commit(FileDataHandle f, CompletionStage<Void> commit) throws Exception {
     commit.toCompletableFuture().get();
-    long held = TestLength.isFull() ? 0 : used(); // while the commit holds all that it needs
+    long held = SuiteLength.isFull() ? 0 : used(); // while the commit holds all that it needs
     f.committed();
     return held;
   }
 
   @ParameterizedTest
   @EnumSource(Shape.class)
-  void isCutAndDeletedWithBoundedMemory(Shape shape) throws Exception {
+  void truncatesAndDeletesWithBoundedMemory(Shape shape) throws Exception {
     try (Store index = Store.open(dir.resolve("lsm"), StoreOptions.small());
         ObjectStore store = open(index)) {
-      FileObjects f = store.open(FILE);
+      FileDataHandle f = store.open(FILE);
       long started = System.nanoTime();
       fill(f, shape);
-      long atRest = used();
+      long baselineBytes = used();
       long begun = System.nanoTime();
 
       long half = (long) shape.objectBytes * (shape.objects / 2);
-      long most = commit(f, f.truncate(1, half + 17, shape.location()));
-      long cut = System.nanoTime();
-      assertThat(f.isToBeCleared()).isTrue();
-      assertThat(new Survey(f).step()).isTrue();
+      long peakBytes = commit(f, f.truncate(1, half + 17, shape.location()));
+      long truncatedAt = System.nanoTime();
+      assertThat(f.needsPurge()).isTrue();
+      assertThat(new FileUsageScan(f).step()).isTrue();
       int steps = 1;
-      for (; f.isToBeCleared(); steps++) {
-        most = Math.max(most, commit(f, f.clear()));
+      for (; f.needsPurge(); steps++) {
+        peakBytes = Math.max(peakBytes, commit(f, f.purge()));
       }
       assertThat(objects(f)).isEqualTo(shape.stored() / 2 + 1);
-      most = Math.max(most, commit(f, f.delete()));
-      f.leave(); // simulates a crash; the next owner resumes the purge
+      peakBytes = Math.max(peakBytes, commit(f, f.delete()));
+      f.release(); // simulates a crash; the next owner resumes the purge
 
-      FileObjects next = store.open(FILE);
+      FileDataHandle next = store.open(FILE);
       assertThat(next.isDeleted()).isTrue();
-      for (; next.isToBeCleared(); steps++) {
-        most = Math.max(most, commit(next, next.clear()));
+      for (; next.needsPurge(); steps++) {
+        peakBytes = Math.max(peakBytes, commit(next, next.purge()));
       }
       assertThat(objects(next)).isZero();
       assertThat(steps).isGreaterThan(shape.stored() / 512);
-      assertThat(most - atRest).isLessThan(MOST_BYTES);
+      assertThat(peakBytes - baselineBytes).isLessThan(MAX_HEAP_GROWTH_BYTES);
       System.out.printf(
           "%s: made in %d ms, truncate %d ms, all of it %d ms in %d steps; %d MiB at rest%n",
           shape,
           (begun - started) / 1_000_000,
-          (cut - begun) / 1_000_000,
+          (truncatedAt - begun) / 1_000_000,
           (System.nanoTime() - begun) / 1_000_000,
           steps,
-          atRest >> 20);
+          baselineBytes >> 20);
     }
   }
 
@@ -128,9 +128,9 @@ final class LargeFileTest {
         dir.resolve("objects"), index, OSD, new ObjectStore.Sizes(256 << 20, 1 << 20, 1 << 20));
   }
 
-  private static void fill(FileObjects f, Shape shape) throws Exception {
+  private static void fill(FileDataHandle f, Shape shape) throws Exception {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment part = arena.allocate(shape.writtenAtOnce(), BLOCK).fill((byte) 1);
+      MemorySegment part = arena.allocate(shape.bytesPerWrite(), BLOCK).fill((byte) 1);
       for (int o = 0; o < shape.objects; o += shape.step) {
         f.write(o, 0, part);
         if (f.dirtyObjects() == 512) {
@@ -143,9 +143,9 @@ final class LargeFileTest {
     f.committed();
   }
 
-  private static long objects(FileObjects f) throws StoreFailure {
-    Survey survey = new Survey(f);
-    while (survey.step()) {}
-    return survey.found().objects();
+  private static long objects(FileDataHandle f) throws ObjectStoreException {
+    FileUsageScan fileUsageScan = new FileUsageScan(f);
+    while (fileUsageScan.step()) {}
+    return fileUsageScan.result().objects();
   }
 }

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A store whose index was replaced or damaged reports the loss, and reclaims no old segment. */
 final class LostIndexTest {
   private static final int BYTES = 64 << 10;
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 8));
   private static final FileId OLD = new FileId(VOLUME, 42);
@@ -44,42 +44,43 @@ final class LostIndexTest {
 
   @TempDir Path dir;
 
-  private interface Use {
-    void of(ObjectStore store) throws Exception;
+  private interface StoreAction {
+    void run(ObjectStore store) throws Exception;
   }
 
-  private void with(String lsm, Use use) throws Exception {
+  private void with(String lsm, StoreAction storeAction) throws Exception {
     try (Store index = Store.open(dir.resolve(lsm), StoreOptions.small());
         ObjectStore store =
             ObjectStore.open(
                 dir.resolve("objects"), index, OSD, new ObjectStore.Sizes(1 << 20, 0, 1 << 20))) {
-      use.of(store);
+      storeAction.run(store);
     }
   }
 
   private static void write(ObjectStore store, FileId file, int bytes, int value) throws Exception {
-    FileObjects f = store.open(file);
+    FileDataHandle f = store.open(file);
     byte[] data = new byte[bytes];
     Arrays.fill(data, (byte) value);
     f.write(0, 0, MemorySegment.ofArray(data));
     f.sync(Durability.SYNC).toCompletableFuture().get();
     f.committed();
-    f.leave();
+    f.release();
   }
 
-  private static byte read(ObjectStore store, FileId file) throws StoreFailure {
-    FileObjects f = store.open(file);
+  private static byte read(ObjectStore store, FileId file) throws ObjectStoreException {
+    FileDataHandle f = store.open(file);
     try {
       MemorySegment scratch = MemorySegment.ofArray(new byte[BYTES]);
       return f.content().locate(0, 0, BYTES).read(scratch).get(ValueLayout.JAVA_BYTE, 0);
     } finally {
-      f.leave();
+      f.release();
     }
   }
 
   private static void assertLost(ObjectStore store, FileId file) {
     assertThatThrownBy(() -> read(store, file))
-        .isInstanceOfSatisfying(StoreFailure.class, e -> assertThat(e.errno()).isEqualTo(Errno.EIO))
+        .isInstanceOfSatisfying(
+            ObjectStoreException.class, e -> assertThat(e.errno()).isEqualTo(Errno.EIO))
         .hasMessageContaining("may be lost");
   }
 
@@ -97,7 +98,7 @@ final class LostIndexTest {
   }
 
   @Test
-  void withANewIndexOldFilesAreErrorsAndNoSegmentGoes() throws Exception {
+  void newIndexFailsOldFilesAndKeepsAllSegments() throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));
     var before = segments();
 
@@ -105,10 +106,12 @@ final class LostIndexTest {
         "another",
         store -> {
           assertLost(store, OLD);
-          FileObjects old = store.open(OLD);
-          assertThatThrownBy(() -> old.content().extentsFrom(0)).isInstanceOf(StoreFailure.class);
-          old.leave();
-          assertThatThrownBy(() -> write(store, OLD, 10, 2)).isInstanceOf(StoreFailure.class);
+          FileDataHandle old = store.open(OLD);
+          assertThatThrownBy(() -> old.content().extentsFrom(0))
+              .isInstanceOf(ObjectStoreException.class);
+          old.release();
+          assertThatThrownBy(() -> write(store, OLD, 10, 2))
+              .isInstanceOf(ObjectStoreException.class);
           assertThat(read(store, NEW)).isZero();
           write(store, NEW, BYTES, 3);
           assertThat(read(store, NEW)).isEqualTo((byte) 3);
@@ -125,16 +128,16 @@ final class LostIndexTest {
   }
 
   @Test
-  void whatIsLostCanBeTruncatedAndWrittenAnew() throws Exception {
+  void lostFileCanBeTruncatedAndRewritten() throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));
 
     with(
         "another",
         store -> {
-          FileObjects f = store.open(OLD);
+          FileDataHandle f = store.open(OLD);
           f.truncate(1, 0, LOCATION).toCompletableFuture().get();
           f.committed();
-          f.leave();
+          f.release();
           assertThat(read(store, OLD)).isZero();
           write(store, OLD, BYTES, 2);
         });
@@ -143,13 +146,13 @@ final class LostIndexTest {
     with(
         "lsm",
         store -> { // this index has missed the truncate
-          FileObjects f = store.open(OLD);
-          assertThatThrownBy(() -> f.requireKnown(1)).isInstanceOf(StoreFailure.class);
+          FileDataHandle f = store.open(OLD);
+          assertThatThrownBy(() -> f.requireKnownEpoch(1)).isInstanceOf(ObjectStoreException.class);
         });
   }
 
   @Test
-  void withAnOlderIndexNothingOldPassesForNew() throws Exception {
+  void outdatedIndexReturnsNoStaleData() throws Exception {
     with(
         "lsm",
         store -> {
@@ -180,7 +183,7 @@ final class LostIndexTest {
 
   /** A later update of the file's record must not imply that all its truncates are known. */
   @Test
-  void whatATruncateCutOffDoesNotComeBackWithAnAttemptToMoveTheFile() throws Exception {
+  void migrationAttemptDoesNotHideALostTruncate() throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));
     try (Store index = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
       long ignored = index.checkpoint(dir.resolve("backup"));
@@ -188,33 +191,37 @@ final class LostIndexTest {
     with(
         "lsm",
         store -> {
-          FileObjects f = store.open(OLD);
+          FileDataHandle f = store.open(OLD);
           f.truncate(1, 0, LOCATION).toCompletableFuture().get();
           f.committed();
-          f.leave();
+          f.release();
         });
 
     with(
         "backup",
         store -> {
-          FileObjects f = store.open(OLD);
-          assertThatThrownBy(() -> f.requireKnown(1)).isInstanceOf(StoreFailure.class);
-          for (Residence next : List.of(new Residence.Goes(1, OSD), new Residence.Here(1))) {
-            f.reside(next).toCompletableFuture().get();
+          FileDataHandle f = store.open(OLD);
+          assertThatThrownBy(() -> f.requireKnownEpoch(1)).isInstanceOf(ObjectStoreException.class);
+          for (MigrationState next :
+              List.of(new MigrationState.Outgoing(1, OSD), new MigrationState.Local(1))) {
+            f.commitMigrationState(next).toCompletableFuture().get();
             f.committed();
           }
-          f.leave();
+          f.release();
 
-          FileObjects again = store.open(OLD);
-          assertThatThrownBy(() -> again.requireKnown(1)).isInstanceOf(StoreFailure.class);
-          again.leave();
+          FileDataHandle again = store.open(OLD);
+          assertThatThrownBy(() -> again.requireKnownEpoch(1))
+              .isInstanceOf(ObjectStoreException.class);
+          again.release();
         });
   }
 
   @Test
-  void segmentsOfWhichNobodyKnowsWhoseTheyAreAreNotTouched() throws Exception {
+  void refusesSegmentsWithoutSuperblockAndIndex() throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));
-    Files.delete(dir.resolve("objects").resolve(Witness.NOTE)); // as an earlier version left them
+    Files.delete(
+        dir.resolve("objects")
+            .resolve(ObjectStoreSuperblock.NOTE)); // as an earlier version left them
     var before = segments();
 
     assertThatThrownBy(() -> with("another", store -> {}))
@@ -227,43 +234,43 @@ final class LostIndexTest {
 
   /** Writes wait for a pending truncate, so refusing it would make the file unusable. */
   @Test
-  void whatIsLostKeepsNobodyFromTruncating() throws Exception {
+  void truncateWithinLostDataSucceeds() throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));
 
     with(
         "another",
         store -> {
-          FileObjects f = store.open(OLD);
+          FileDataHandle f = store.open(OLD);
           f.truncate(1, BYTES / 2 + 100, LOCATION).toCompletableFuture().get();
           f.committed();
           f.write(0, 4096, MemorySegment.ofArray(new byte[4096]));
           f.sync(Durability.SYNC).toCompletableFuture().get();
           f.committed();
-          f.leave();
+          f.release();
         });
 
     with(
         "another",
         store -> {
-          FileObjects f = store.open(OLD);
+          FileDataHandle f = store.open(OLD);
           MemorySegment scratch = MemorySegment.ofArray(new byte[BYTES]);
           for (int at : List.of(0, 8192, BYTES / 2)) {
             assertThatThrownBy(() -> f.content().locate(0, at, 100).read(scratch))
-                .isInstanceOf(StoreFailure.class)
+                .isInstanceOf(ObjectStoreException.class)
                 .hasMessageContaining("was lost");
           }
           for (int at : List.of(4096, BYTES / 2 + 4096)) {
             assertThat(f.content().locate(0, at, 100).read(scratch).toArray(ValueLayout.JAVA_BYTE))
                 .containsOnly(0);
           }
-          f.leave();
+          f.release();
         });
   }
 
   /** An older release wrote no superblock, so the inodes in use are not recorded. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void whatARepairGaveUpIsAnErrorAndNotZeros(boolean hasWitness) throws Exception {
+  void dataDiscardedByARepairReadsAsEio(boolean hasSuperblock) throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));
     try (Store index = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
       long ignored = index.checkpoint(dir.resolve("copy")); // flushes the records to a table
@@ -273,8 +280,8 @@ final class LostIndexTest {
     for (Path table : tables) {
       Files.delete(table);
     }
-    if (!hasWitness) {
-      Files.delete(dir.resolve("objects").resolve(Witness.NOTE));
+    if (!hasSuperblock) {
+      Files.delete(dir.resolve("objects").resolve(ObjectStoreSuperblock.NOTE));
     }
     var ignored = Repair.run(dir.resolve("lsm"), false, Map.of());
 
@@ -297,12 +304,14 @@ final class LostIndexTest {
 
   /** The process ended before it had scanned the index for inodes. */
   @Test
-  void aFirstStartThatWasInterruptedIsMadeUpFor() throws Exception {
+  void interruptedFirstStartIsCompletedByTheNext() throws Exception {
     with("lsm", store -> write(store, OLD, BYTES, 1));
-    Path witness = dir.resolve("objects").resolve(Witness.NOTE);
-    Files.delete(witness);
+    Path superblock = dir.resolve("objects").resolve(ObjectStoreSuperblock.NOTE);
+    Files.delete(superblock);
 
-    with("lsm", store -> Eventually.holds("files are counted", LIMIT, () -> Files.exists(witness)));
+    with(
+        "lsm",
+        store -> Eventually.holds("files are counted", TIMEOUT, () -> Files.exists(superblock)));
 
     with("another", store -> assertLost(store, OLD));
   }

@@ -23,7 +23,7 @@ final class ManyFilesTest {
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 8));
   private static final MemorySegment BYTES = MemorySegment.ofArray(new byte[] {1, 2, 3});
 
-  private final SimStore store = new SimStore(1000);
+  private final SimObjectStore store = new SimObjectStore(1000);
 
   ManyFilesTest() throws IOException {}
 
@@ -31,56 +31,56 @@ final class ManyFilesTest {
     return new FileId(VOLUME, inode);
   }
 
-  private static void done(FileObjects f, CompletionStage<Void> commit) {
+  private static void done(FileDataHandle f, CompletionStage<Void> commit) {
     assertThat(commit.toCompletableFuture()).isCompleted();
     f.committed();
   }
 
-  private void write(long inode) throws StoreFailure {
-    FileObjects f = store.open(file(inode));
+  private void write(long inode) throws ObjectStoreException {
+    FileDataHandle f = store.open(file(inode));
     f.write(0, 0, BYTES);
     done(f, f.sync(Durability.SYNC));
-    f.leave();
+    f.release();
   }
 
-  private void delete(long inode) throws StoreFailure {
-    FileObjects f = store.open(file(inode));
+  private void delete(long inode) throws ObjectStoreException {
+    FileDataHandle f = store.open(file(inode));
     done(f, f.delete());
-    f.leave();
+    f.release();
   }
 
-  private boolean isDeleted(long inode) throws StoreFailure {
-    FileObjects f = store.open(file(inode));
-    f.leave();
+  private boolean isDeleted(long inode) throws ObjectStoreException {
+    FileDataHandle f = store.open(file(inode));
+    f.release();
     return f.isDeleted();
   }
 
   @Test
-  void thoseThatWereDeletedTakeABitEach() throws StoreFailure {
+  void tombstonesAreCompactedToOneBit() throws ObjectStoreException {
     for (int i = 0; i < FILES; i++) {
       if (i % 3 == 0) {
         delete(i);
       }
     }
-    FileObjects open = store.open(file(0));
+    FileDataHandle open = store.open(file(0));
 
-    assertThat(store.toBeCleared()).isEmpty(); // a sweep
+    assertThat(store.filesWithPendingWork()).isEmpty(); // a sweep
 
     assertThat(store.records().size("osd.file")).isEqualTo(1);
     assertThat(store.records().size("osd.deleted")).isEqualTo(FILES / 4096 + 1);
-    open.leave();
+    open.release();
     for (int i = 0; i < FILES; i += 50) {
       assertThat(isDeleted(i)).as("file %s", i).isEqualTo(i % 3 == 0);
     }
   }
 
   @Test
-  void thoseThatHaveContentAreCounted() throws StoreFailure {
+  void countsFilesWithData() throws ObjectStoreException {
     assertThat(store.countFiles(true)).contains(0L);
     for (int i = -600; i < 600; i++) {
       write(i);
     }
-    FileObjects large = store.open(file(7));
+    FileDataHandle large = store.open(file(7));
     large.write(1, 0, BYTES);
     large.write(1L << 40, 0, BYTES);
     done(large, large.sync(Durability.SYNC));
@@ -88,18 +88,18 @@ final class ManyFilesTest {
 
     assertThat(store.countFiles(true)).contains(1199L);
     assertThat(store.countFiles(false)).isEmpty();
-    large.leave();
+    large.release();
   }
 
   /** Inode numbers of the upper half of partitions are negative. */
   @Test
-  void filesOfAnyPartitionAreToldApart() throws StoreFailure {
+  void tombstonesSupportNegativeInodes() throws ObjectStoreException {
     long first = 40_000L << PartitionId.INODE_BITS;
     for (long i = first; i < first + 10_000; i += 64) {
       delete(i);
     }
 
-    assertThat(store.toBeCleared()).isEmpty(); // a sweep
+    assertThat(store.filesWithPendingWork()).isEmpty(); // a sweep
 
     for (long i = first; i < first + 10_000; i += 64) {
       assertThat(isDeleted(i)).as("file %s", i - first).isTrue();
@@ -111,83 +111,83 @@ final class ManyFilesTest {
 
   /** Otherwise its objects would never be freed. */
   @Test
-  void aDeletedFileIsFoundWithoutItsRecord() throws StoreFailure, IOException {
-    FileObjects f = store.open(file(7));
+  void aDeletedFileIsFoundWithoutItsRecord() throws ObjectStoreException, IOException {
+    FileDataHandle f = store.open(file(7));
     for (int object = 0; object < 300; object++) { // more than one step purges
       f.write(object, 0, BYTES);
     }
     done(f, f.sync(Durability.SYNC));
     done(f, f.delete());
-    assertThat(f.isToBeCleared()).isTrue();
+    assertThat(f.needsPurge()).isTrue();
 
     store.startWithoutFiles();
 
-    assertThat(store.toBeCleared()).containsExactly(file(7));
+    assertThat(store.filesWithPendingWork()).containsExactly(file(7));
   }
 
   @Test
-  void deletionsAreForgottenWhenNobodyCanHaveTheFileOpen() throws StoreFailure {
+  void tombstonesExpireAfterTheRetention() throws ObjectStoreException {
     delete(7);
-    assertThat(store.toBeCleared()).isEmpty();
-    store.pass(ObjectStore.DELETION_KNOWN.minusHours(1));
-    assertThat(store.toBeCleared()).isEmpty();
+    assertThat(store.filesWithPendingWork()).isEmpty();
+    store.advanceTime(ObjectStore.TOMBSTONE_RETENTION.minusHours(1));
+    assertThat(store.filesWithPendingWork()).isEmpty();
     assertThat(isDeleted(7)).isTrue();
 
-    store.pass(Duration.ofHours(25));
+    store.advanceTime(Duration.ofHours(25));
 
-    assertThat(store.toBeCleared()).isEmpty();
+    assertThat(store.filesWithPendingWork()).isEmpty();
     assertThat(isDeleted(7)).isFalse();
     assertThat(store.records().size("osd.deleted")).isZero();
   }
 
   @Test
-  void aSweepBeginsWhenManyWereDeletedSinceTheLast() throws StoreFailure {
-    assertThat(store.toBeCleared()).isEmpty();
+  void aSweepBeginsWhenManyWereDeletedSinceTheLast() throws ObjectStoreException {
+    assertThat(store.filesWithPendingWork()).isEmpty();
     for (int i = 0; i < 10_000; i++) {
       delete(i);
     }
 
-    assertThat(store.toBeCleared()).isEmpty();
+    assertThat(store.filesWithPendingWork()).isEmpty();
 
     assertThat(store.records().size("osd.file")).isZero();
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 100, 4000})
-  void deletedFilesReadWhatTheyWrite(int count) {
+  void tombstoneEncodingRoundTrips(int count) {
     BitSet inodes = new BitSet();
     for (int i = 0; i < count; i++) {
       inodes.set(i * 4096 / count);
     }
-    DeletedFiles files = new DeletedFiles(12345, inodes);
+    TombstoneBitmap files = new TombstoneBitmap(12345, inodes);
 
     assertThat(files.encode().length).isLessThanOrEqualTo(9 + 512);
-    assertThat(DeletedFiles.decode(files.encode())).isEqualTo(files);
+    assertThat(TombstoneBitmap.decode(files.encode())).isEqualTo(files);
   }
 
   /** After a crash that loses the index, old files fail and new ones work. */
   @Test
-  void filesThatAreMadeAfterTheIndexWasLostAreTaken() throws StoreFailure, IOException {
+  void acceptsFilesCreatedAfterAnIndexLoss() throws ObjectStoreException, IOException {
     for (int i = 1; i <= FILES; i++) {
       write(i);
     }
-    assertThat(store.toBeCleared()).isEmpty(); // triggers the periodic housekeeping
+    assertThat(store.filesWithPendingWork()).isEmpty(); // triggers the periodic housekeeping
 
     store.startWith(0);
 
     assertThatThrownBy(() -> write(FILES)).hasMessageContaining("may be lost");
-    write(FILES + Lineage.SETTLED_AHEAD + 1);
+    write(FILES + ObjectStoreIdentity.IDLE_INODES_AHEAD + 1);
   }
 
   /** The syncs of a reservation take longer than the rest of a create. */
   @Test
-  void whoMakesAFileNowAndThenWaitsForNoNotes() throws StoreFailure {
+  void occasionalCreateNeedsNoInodeReservation() throws ObjectStoreException {
     for (int i = 1; i <= 5; i++) {
       write(i);
-      assertThat(store.toBeCleared()).isEmpty(); // triggers the periodic housekeeping
+      assertThat(store.filesWithPendingWork()).isEmpty(); // triggers the periodic housekeeping
       int before = store.commits();
 
-      store.open(file(i + 1)).leave();
+      store.open(file(i + 1)).release();
 
       assertThat(store.commits()).isEqualTo(before);
     }

@@ -86,16 +86,17 @@ final class ObjectStoreTest {
     return Objects.requireNonNull(openStore);
   }
 
-  private static void commit(FileObjects f, CompletionStage<Void> stage) throws Exception {
+  private static void commit(FileDataHandle f, CompletionStage<Void> stage) throws Exception {
     stage.toCompletableFuture().get();
     f.committed();
   }
 
-  private byte[] read(FileObjects f, long object, int at, int length) throws StoreFailure {
+  private byte[] read(FileDataHandle f, long object, int at, int length)
+      throws ObjectStoreException {
     return f.content().locate(object, at, length).read(scratch).toArray(ValueLayout.JAVA_BYTE);
   }
 
-  private void write(FileObjects f, int at, byte[] data) throws StoreFailure {
+  private void write(FileDataHandle f, int at, byte[] data) throws ObjectStoreException {
     int done = 0;
     while (done < data.length) {
       int in = (at + done) % OBJECT;
@@ -107,7 +108,7 @@ final class ObjectStoreTest {
     }
   }
 
-  private static void punch(FileObjects f, int at, int length) throws StoreFailure {
+  private static void punch(FileDataHandle f, int at, int length) throws ObjectStoreException {
     for (int done = 0; done < length; ) {
       int in = (at + done) % OBJECT;
       int n = Math.min(OBJECT - in, length - done);
@@ -116,7 +117,7 @@ final class ObjectStoreTest {
     }
   }
 
-  private void assertContent(FileObjects f, byte[] model) throws StoreFailure {
+  private void assertContent(FileDataHandle f, byte[] model) throws ObjectStoreException {
     for (int o = 0; o < OBJECTS; o++) {
       assertThat(read(f, o, 0, OBJECT))
           .as("object " + o)
@@ -127,11 +128,11 @@ final class ObjectStoreTest {
   /** A crash must roll the file back to its last sync, without damage. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void isAnArrayOfBytesWithSyncs(long seed) throws Exception {
+  void matchesAByteArrayModel(long seed) throws Exception {
     Random random = new Random(seed);
     byte[] model = new byte[OBJECT * OBJECTS];
     byte[] synced = model.clone();
-    FileObjects f = store().open(FILE);
+    FileDataHandle f = store().open(FILE);
     int epoch = 0;
     for (int step = 0; step < 250; step++) {
       switch (random.nextInt(12)) {
@@ -177,15 +178,15 @@ final class ObjectStoreTest {
     assertContent(f, model);
   }
 
-  private static ReplicaDescription described(FileObjects f) throws StoreFailure {
-    Survey survey = new Survey(f);
-    while (survey.step()) {}
-    return survey.found();
+  private static ReplicaDescription described(FileDataHandle f) throws ObjectStoreException {
+    FileUsageScan fileUsageScan = new FileUsageScan(f);
+    while (fileUsageScan.step()) {}
+    return fileUsageScan.result();
   }
 
   @Test
-  void theDiskCatchesUpWithWhatDidNotWaitForIt() throws Exception {
-    FileObjects f = store().open(FILE);
+  void strictSyncFlushesEarlierDeferredCommits() throws Exception {
+    FileDataHandle f = store().open(FILE);
     byte[] model = new byte[OBJECT * OBJECTS];
     model[7] = 1;
     write(f, 0, model);
@@ -201,7 +202,7 @@ final class ObjectStoreTest {
 
   @Test
   void aFlippedByteIsAnErrorAndNeverData() throws Exception {
-    FileObjects f = store().open(FILE);
+    FileDataHandle f = store().open(FILE);
     byte[] data = new byte[8 * 4096]; // too much to be inline
     new Random(1).nextBytes(data);
     write(f, 0, data);
@@ -217,11 +218,12 @@ final class ObjectStoreTest {
       }
     }
     start();
-    FileObjects again = store().open(FILE);
+    FileDataHandle again = store().open(FILE);
 
     assertThat(read(again, 0, 0, 4096)).isEqualTo(Arrays.copyOf(data, 4096));
     assertThatThrownBy(() -> read(again, 0, 4096, 10))
-        .isInstanceOfSatisfying(StoreFailure.class, e -> assertThat(e.errno()).isEqualTo(Errno.EIO))
+        .isInstanceOfSatisfying(
+            ObjectStoreException.class, e -> assertThat(e.errno()).isEqualTo(Errno.EIO))
         .hasMessageContaining(FILE.toString())
         .hasMessageContaining(OSD.toString());
     assertThat(read(again, 0, 8192, 4096)).isEqualTo(Arrays.copyOfRange(data, 8192, 12288));
@@ -229,13 +231,13 @@ final class ObjectStoreTest {
     // must succeed, or writes would stay blocked
     commit(again, again.truncate(1, 4096 + 100, LOCATION));
     assertThat(read(again, 0, 0, 4096)).isEqualTo(Arrays.copyOf(data, 4096));
-    assertThatThrownBy(() -> read(again, 0, 4096, 10)).isInstanceOf(StoreFailure.class);
+    assertThatThrownBy(() -> read(again, 0, 4096, 10)).isInstanceOf(ObjectStoreException.class);
     assertThat(read(again, 0, 8192, 4096)).containsOnly(0);
   }
 
   @Test
   void deletedFilesLeaveNothing() throws Exception {
-    FileObjects f = store().open(FILE);
+    FileDataHandle f = store().open(FILE);
     byte[] data = new byte[OBJECT * OBJECTS];
     for (int i = 0; i < 6; i++) {
       new Random(i).nextBytes(data);
@@ -261,7 +263,7 @@ final class ObjectStoreTest {
 
   @Test
   void punchedBlocksAreHolesAndGiveTheirSpaceBack() throws Exception {
-    FileObjects f = store().open(FILE);
+    FileDataHandle f = store().open(FILE);
     byte[] data = new byte[OBJECT * OBJECTS];
     new Random(3).nextBytes(data);
     write(f, 0, data);
@@ -279,7 +281,7 @@ final class ObjectStoreTest {
     punch(f, 0, data.length);
     commit(f, f.sync(Durability.SYNC));
     assertThat(f.content().extentsFrom(0).extents()).isEmpty();
-    f.leave();
+    f.release();
     stop();
     start();
     assertContent(store().open(FILE), new byte[data.length]);
@@ -288,8 +290,8 @@ final class ObjectStoreTest {
   }
 
   @Test
-  void anOlderOrEqualEpochCutsNothing() throws Exception {
-    FileObjects f = store().open(FILE);
+  void truncateWithoutANewerEpochHasNoEffect() throws Exception {
+    FileDataHandle f = store().open(FILE);
     commit(f, f.truncate(5, 0, LOCATION));
     write(f, 0, new byte[] {1, 2, 3});
 
@@ -300,7 +302,7 @@ final class ObjectStoreTest {
   }
 
   @Test
-  void mapsComeBackFromTheirRecords() {
+  void blockMapEncodingRoundTrips() {
     Random random = new Random(9);
     for (int i = 0; i < 500; i++) {
       BlockMap map = new BlockMap();
@@ -311,7 +313,7 @@ final class ObjectStoreTest {
             random.nextInt());
       }
       BlockMap back = BlockMap.decode(map.encode(i % 2 == 0));
-      Runs expected = new Runs();
+      BlockExtentList expected = new BlockExtentList();
       for (int b = 0; b < 256; b++) {
         assertThat(back.location(b)).isEqualTo(map.location(b));
         if (!map.isHole(b)) {
@@ -320,47 +322,47 @@ final class ObjectStoreTest {
           assertThat(back.isFresh(b)).isFalse();
         }
       }
-      Runs found = new Runs();
+      BlockExtentList found = new BlockExtentList();
       back.addStoredTo(found);
       assertThat(found.blocks()).isEqualTo(expected.blocks());
     }
   }
 
   /** Restarts the store, cleanly or with a file still open, and returns the incarnation. */
-  private long incarnationAfter(boolean inOrder) throws Exception {
-    assertThat(store().close(Duration.ofMillis(inOrder ? 10_000 : 10))).isEqualTo(inOrder);
+  private long incarnationAfter(boolean isClean) throws Exception {
+    assertThat(store().close(Duration.ofMillis(isClean ? 10_000 : 10))).isEqualTo(isClean);
     openStore = openObjects(dir.resolve("objects"));
-    FileObjects f = store().open(FILE);
-    f.leave();
+    FileDataHandle f = store().open(FILE);
+    f.release();
     return f.incarnation();
   }
 
   @Test
-  void writersDoNotNoticeAStopInOrder() throws Exception {
-    FileObjects f = store().open(FILE);
+  void cleanShutdownKeepsTheIncarnation() throws Exception {
+    FileDataHandle f = store().open(FILE);
     write(f, 0, new byte[100]);
     commit(f, f.sync(Durability.INTERVAL));
-    f.leave();
+    f.release();
 
     assertThat(incarnationAfter(true)).isEqualTo(f.incarnation());
     assertThat(incarnationAfter(true)).isEqualTo(f.incarnation());
   }
 
   @Test
-  void aStopInOrderCountsOnce() throws Exception {
-    FileObjects f = store().open(FILE);
-    f.leave();
+  void cleanShutdownMarkerIsUsedOnce() throws Exception {
+    FileDataHandle f = store().open(FILE);
+    f.release();
 
     assertThat(incarnationAfter(true)).isEqualTo(f.incarnation());
-    FileObjects stays = store().open(FILE);
+    FileDataHandle stays = store().open(FILE);
     assertThat(incarnationAfter(false)).isNotEqualTo(stays.incarnation());
   }
 
   @Test
-  void writersNoticeAStopThatLeftSomethingOut() throws Exception {
-    FileObjects f = store().open(FILE);
+  void shutdownWithUnsyncedDataChangesTheIncarnation() throws Exception {
+    FileDataHandle f = store().open(FILE);
     write(f, 0, new byte[100]);
-    f.leave();
+    f.release();
 
     assertThat(store().close(Duration.ofSeconds(10))).isFalse();
     openStore = openObjects(dir.resolve("objects"));

@@ -16,19 +16,19 @@ final class ScatteredBlocksTest {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
   private static final int BLOCKS = 40;
 
-  private static void sync(FileObjects file) {
+  private static void sync(FileDataHandle file) {
     assertThat(file.sync(Durability.SYNC).toCompletableFuture()).isCompleted();
     file.committed();
   }
 
   @ParameterizedTest
   @CsvSource({"8, 20", "1, 0"})
-  void theyWaitOnlyWhileTheDiskHasAmpleSpace(long freeGib, int waiting)
-      throws IOException, StoreFailure {
-    SimStore store = new SimStore();
+  void reclaimIsDeferredOnlyWithAmpleSpace(long freeGib, int waiting)
+      throws IOException, ObjectStoreException {
+    SimObjectStore store = new SimObjectStore();
     store.setFreeBytes(freeGib << 30);
-    var unused = store.toBeCleared();
-    FileObjects file = store.open(new FileId(new VolumeId(new UUID(7, 8)), 42));
+    var unused = store.filesWithPendingWork();
+    FileDataHandle file = store.open(new FileId(new VolumeId(new UUID(7, 8)), 42));
     MemorySegment data = MemorySegment.ofArray(new byte[BLOCKS * BLOCK]).fill((byte) 1);
     file.write(0, 0, data);
     sync(file);
@@ -39,7 +39,7 @@ final class ScatteredBlocksTest {
     sync(file);
 
     assertThat(store.allocatedBlocks()).isEqualTo(BLOCKS + waiting);
-    unused = store.toBeCleared();
+    unused = store.filesWithPendingWork();
     assertThat(store.allocatedBlocks()).isEqualTo(BLOCKS);
   }
 }

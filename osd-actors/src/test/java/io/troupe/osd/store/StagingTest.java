@@ -28,27 +28,27 @@ final class StagingTest {
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 8));
   private static final FileId FILE = new FileId(VOLUME, 42);
   private static final ReplicaLocation LOCATION =
-      new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(SimStore.OSD));
+      new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(SimObjectStore.OSD));
 
-  private final SimStore store = new SimStore(BUDGET);
+  private final SimObjectStore store = new SimObjectStore(BUDGET);
   private final Random random = new Random(1);
   private final byte[] expected = new byte[4 * OBJECT];
-  private final FileObjects file;
+  private final FileDataHandle file;
 
-  StagingTest() throws IOException, StoreFailure {
-    store.limit(Inlining.Limits.WITH_STAGING);
+  StagingTest() throws IOException, ObjectStoreException {
+    store.limit(InlineDataPolicy.Limits.WITH_STAGING);
     file = store.open(FILE);
     file.allowStaging();
   }
 
-  private void write(int offset, int length) throws StoreFailure {
+  private void write(int offset, int length) throws ObjectStoreException {
     byte[] data = new byte[length];
     random.nextBytes(data);
     file.write(offset / OBJECT, offset % OBJECT, MemorySegment.ofArray(data));
     System.arraycopy(data, 0, expected, offset, length);
   }
 
-  private static void commit(FileObjects objects, CompletionStage<Void> commit) {
+  private static void commit(FileDataHandle objects, CompletionStage<Void> commit) {
     assertThat(commit.toCompletableFuture()).isCompleted();
     objects.committed();
   }
@@ -60,7 +60,7 @@ final class StagingTest {
   private void assertSurvivesPowerLoss() throws Exception {
     assertThat(store.hasNoStrayInlineBlocks()).isTrue();
     store.losePower();
-    FileObjects reopened = store.open(FILE);
+    FileDataHandle reopened = store.open(FILE);
     MemorySegment found = MemorySegment.ofArray(new byte[expected.length]);
     for (int object = 0; object < expected.length / OBJECT; object++) {
       var unused =
@@ -187,7 +187,7 @@ final class StagingTest {
   @Test
   void allFilesTogetherStageABoundedAmount() throws Exception {
     for (int inode = 100; inode < 170; inode++) {
-      FileObjects other = store.open(new FileId(VOLUME, inode));
+      FileDataHandle other = store.open(new FileId(VOLUME, inode));
       other.allowStaging();
       other.write(0, 0, MemorySegment.ofArray(new byte[10 * BLOCK]));
       commit(other, other.sync(Durability.SYNC));
@@ -199,7 +199,7 @@ final class StagingTest {
 
   @Test
   void nothingIsStagedWhileOlderNodesMayReadTheIndex() throws Exception {
-    store.limit(Inlining.Limits.WITHOUT_STAGING);
+    store.limit(InlineDataPolicy.Limits.WITHOUT_STAGING);
 
     write(0, 5 * BLOCK);
     sync();

@@ -13,20 +13,20 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
 final class StalledSyncTest {
-  private static FileObjects written(ObjectStore store, int inode) throws StoreFailure {
-    FileObjects file = store.open(new FileId(new VolumeId(new UUID(1, 1)), inode));
+  private static FileDataHandle written(ObjectStore store, int inode) throws ObjectStoreException {
+    FileDataHandle file = store.open(new FileId(new VolumeId(new UUID(1, 1)), inode));
     file.write(0, 0, MemorySegment.ofArray(new byte[4096]));
     return file;
   }
 
   @Test
   void deletionsDoNotWaitForASync() throws Exception {
-    SimBlockDisk disk = new SimBlockDisk(1);
+    SimSegmentDisk disk = new SimSegmentDisk(1);
     CompletableFuture<Void> released = new CompletableFuture<>();
     try (ObjectStore store =
         ObjectStore.open(
-            SimStore.OSD,
-            new SimRecords(),
+            SimObjectStore.OSD,
+            new SimIndexRecordStore(),
             disk,
             new ObjectStore.Sizes(1 << 20, 0, 1 << 20, 0, 0, 16))) {
       disk.duringForce(released::join);

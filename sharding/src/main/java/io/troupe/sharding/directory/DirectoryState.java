@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 /**
  * The DIR's durable state, or catalog.
  *
- * @param keepers the DIR's own members; empty if it is not replicated
+ * @param dirGroup the DIR's own members; empty if it is not replicated
  * @param protocol the {@link Protocol} that the cluster uses
  * @param sets the replica sets
  * @param draining the OSDs being drained
@@ -36,7 +36,7 @@ import java.util.stream.Collectors;
 public record DirectoryState(
     List<ServiceRecord> services,
     List<VolumeRecord> volumes,
-    Optional<PartitionRecord> keepers,
+    Optional<PartitionRecord> dirGroup,
     @Added int protocol,
     @Added List<OsdSet> sets,
     @Added List<NodeId> draining)
@@ -46,11 +46,11 @@ public record DirectoryState(
       implements KryoSerializable {}
 
   /** Estimated size of one record, without its strings. */
-  private static final int SERVICE = 100;
+  private static final int SERVICE_BYTES = 100;
 
-  private static final int VOLUME = 110;
-  private static final int PARTITION = 20;
-  private static final int MEMBER = 30;
+  private static final int VOLUME_BYTES = 110;
+  private static final int PARTITION_BYTES = 20;
+  private static final int MEMBER_BYTES = 30;
 
   static final DirectoryState EMPTY =
       new DirectoryState(
@@ -74,27 +74,27 @@ public record DirectoryState(
 
   /** An upper bound on the serialized size. */
   long sizeBytes() {
-    long size = keepers.map(DirectoryState::bytes).orElse(0L);
+    long size = dirGroup.map(DirectoryState::bytes).orElse(0L);
     for (ServiceRecord s : services) {
-      size += SERVICE + bytes(s.address());
+      size += SERVICE_BYTES + bytes(s.address());
       size += bytes(s.zone());
       size += s.stream().map(e -> bytes(e.hostId() + e.driverDirectory() + e.udp())).orElse(0L);
     }
     for (VolumeRecord v : volumes) {
-      size += VOLUME + bytes(v.name());
+      size += VOLUME_BYTES + bytes(v.name());
       for (PartitionRecord p : v.partitions()) {
         size += bytes(p);
       }
     }
-    size += (long) MEMBER * draining.size();
+    size += (long) MEMBER_BYTES * draining.size();
     for (OsdSet s : sets) {
-      size += bytes(s.keepers()) + (long) MEMBER * s.witnesses().size();
+      size += bytes(s.keepers()) + (long) MEMBER_BYTES * s.witnesses().size();
     }
     return size;
   }
 
   private static long bytes(PartitionRecord p) {
-    return PARTITION + (long) MEMBER * (p.members().size() + p.wanted().size());
+    return PARTITION_BYTES + (long) MEMBER_BYTES * (p.members().size() + p.wanted().size());
   }
 
   private static long bytes(String text) {
@@ -102,7 +102,7 @@ public record DirectoryState(
   }
 
   /** The number of unreplicated partitions on each MRC. */
-  Map<NodeId, Long> alone() {
+  Map<NodeId, Long> unreplicatedPartitionCounts() {
     return volumes.stream()
         .flatMap(v -> v.partitions().stream())
         .filter(p -> !p.isReplicated())
@@ -120,7 +120,7 @@ public record DirectoryState(
     List<VolumeRecord> next = new ArrayList<>(volumes);
     next.removeIf(v -> v.id().equals(volume.id()));
     next.add(volume);
-    return new DirectoryState(services, next, keepers, protocol, sets, draining);
+    return new DirectoryState(services, next, dirGroup, protocol, sets, draining);
   }
 
   /** Changes a volume's durability; empty if it is unchanged. */
@@ -157,7 +157,7 @@ public record DirectoryState(
     return new DirectoryState(
         services,
         volumes.stream().filter(v -> !v.id().equals(volume.id())).toList(),
-        keepers,
+        dirGroup,
         protocol,
         sets,
         draining);
@@ -172,11 +172,11 @@ public record DirectoryState(
     List<OsdSet> next = new ArrayList<>(sets);
     next.removeIf(s -> changed.stream().anyMatch(c -> c.number() == s.number()));
     next.addAll(changed);
-    return new DirectoryState(services, volumes, keepers, protocol, next, draining);
+    return new DirectoryState(services, volumes, dirGroup, protocol, next, draining);
   }
 
   DirectoryState withServices(List<ServiceRecord> others) {
-    return new DirectoryState(others, volumes, keepers, protocol, sets, draining);
+    return new DirectoryState(others, volumes, dirGroup, protocol, sets, draining);
   }
 
   DirectoryState draining(NodeId node, boolean now) {
@@ -185,10 +185,10 @@ public record DirectoryState(
     if (now) {
       next.add(node);
     }
-    return new DirectoryState(services, volumes, keepers, protocol, sets, next);
+    return new DirectoryState(services, volumes, dirGroup, protocol, sets, next);
   }
 
-  DirectoryState keptBy(PartitionRecord others) {
+  DirectoryState withDirGroup(PartitionRecord others) {
     return new DirectoryState(services, volumes, Optional.of(others), protocol, sets, draining);
   }
 
@@ -196,18 +196,18 @@ public record DirectoryState(
    * Raises the protocol to the newest that all nodes support, including offline ones, which will
    * need it later.
    *
-   * @param hasEnded selects the nodes that are not expected to return
+   * @param isAbandoned selects the nodes that are not expected to return
    */
-  DirectoryState withSpokenProtocol(Predicate<ServiceRecord> hasEnded) {
-    int spoken =
+  DirectoryState withCommonProtocol(Predicate<ServiceRecord> isAbandoned) {
+    int common =
         services.stream()
-            .filter(s -> !s.isGivenUp() && !hasEnded.test(s))
+            .filter(s -> !s.isGivenUp() && !isAbandoned.test(s))
             .mapToInt(ServiceRecord::protocol)
             .min()
             .orElse(protocol);
-    return spoken <= protocol
+    return common <= protocol
         ? this
-        : new DirectoryState(services, volumes, keepers, spoken, sets, draining);
+        : new DirectoryState(services, volumes, dirGroup, common, sets, draining);
   }
 
   DirectoryState with(ServiceRecord service) {

@@ -4,9 +4,9 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.serialization.KryoSerializable;
-import io.troupe.sharding.Members;
-import io.troupe.sharding.NodeRoutes;
-import io.troupe.sharding.joining.Waiting;
+import io.troupe.sharding.ClusterMemberInfo;
+import io.troupe.sharding.SystemActorRouter;
+import io.troupe.sharding.joining.StartupWaitReason;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -25,14 +25,15 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 
 /**
- * Runs the DIR bootstrap protocol ({@link Founding}), and sends this node's member list to the
- * other DIR nodes. It keeps replying after the bootstrap, since peers may have missed the list.
+ * Runs the DIR bootstrap protocol ({@link DirBootstrapProtocol}), and sends this node's member list
+ * to the other DIR nodes. It keeps replying after the bootstrap, since peers may have missed the
+ * list.
  */
 final class FoundingActor {
   /** The actor's name on each DIR node. */
   static final String NAME = "directory-members";
 
-  private static final Duration LOOK = Duration.ofMillis(200);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(200);
 
   sealed interface Command {}
 
@@ -48,24 +49,24 @@ final class FoundingActor {
     }
   }
 
-  private record Look() implements Command {}
+  private record Tick() implements Command {}
 
   private record Written() implements Command {}
 
-  private record Ended(Throwable why) implements Command {}
+  private record Failed(Throwable why) implements Command {}
 
-  private record TakesPart() implements Command {}
+  private record Joined() implements Command {}
 
   private final ActorContext<Command> context;
   private final TimerScheduler<Command> timers;
   private final NodeId self;
   private final Cluster cluster;
-  private final NodeRoutes<Command> routes;
-  private final MembersStore store;
-  private final Function<List<NodeId>, CompletionStage<Done>> takePart;
+  private final SystemActorRouter<Command> routes;
+  private final DirMemberListStore store;
+  private final Function<List<NodeId>, CompletionStage<Done>> participate;
   private final boolean create;
   private final CompletableFuture<Done> done;
-  private final Founding founding;
+  private final DirBootstrapProtocol dirBootstrapProtocol;
   private String waitsFor = "";
 
   /** Whether an asynchronous step is in progress. */
@@ -77,34 +78,34 @@ final class FoundingActor {
       NodeId self,
       int replicas,
       boolean create,
-      MembersStore store,
-      Function<List<NodeId>, CompletionStage<Done>> takePart,
+      DirMemberListStore store,
+      Function<List<NodeId>, CompletionStage<Done>> participate,
       CompletableFuture<Done> done) {
     this.context = context;
     this.timers = timers;
     this.self = self;
     this.cluster = Cluster.get(Adapter.toClassic(context.getSystem()));
-    this.routes = new NodeRoutes<>(context.getSystem(), NAME);
+    this.routes = new SystemActorRouter<>(context.getSystem(), NAME);
     this.store = store;
-    this.takePart = takePart;
+    this.participate = participate;
     this.create = create;
     this.done = done;
-    this.founding = new Founding(self, replicas);
+    this.dirBootstrapProtocol = new DirBootstrapProtocol(self, replicas);
   }
 
   /**
    * Creates the actor.
    *
    * @param create whether a DIR may be bootstrapped in a cluster that other nodes started
-   * @param takePart called once with the DIR's members, which may exclude this node
+   * @param participate called once with the DIR's members, which may exclude this node
    * @param done completes when that call has completed; fails if this node cannot be a member
    */
   static Behavior<Command> create(
       NodeId self,
       int replicas,
       boolean create,
-      MembersStore store,
-      Function<List<NodeId>, CompletionStage<Done>> takePart,
+      DirMemberListStore store,
+      Function<List<NodeId>, CompletionStage<Done>> participate,
       CompletableFuture<Done> done) {
     return Behaviors.setup(
         context ->
@@ -112,34 +113,34 @@ final class FoundingActor {
                 timers -> {
                   context.setLoggerName(FoundingActor.class);
                   return new FoundingActor(
-                          context, timers, self, replicas, create, store, takePart, done)
+                          context, timers, self, replicas, create, store, participate, done)
                       .behavior();
                 }));
   }
 
   private Behavior<Command> behavior() {
-    timers.startTimerWithFixedDelay(new Look(), Duration.ZERO, LOOK);
+    timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
     return Behaviors.receiveMessage(
         command -> {
           switch (command) {
-            case Look l -> {
-              present().forEach(this::tell);
+            case Tick l -> {
+              dirNodes().forEach(this::sendListTo);
               step();
             }
             case Standing s -> {
-              heard(s);
+              onPeerList(s);
               step();
             }
             case Written w -> {
               busy = false;
               step();
             }
-            case TakesPart t -> {
+            case Joined t -> {
               timers.cancelAll();
-              Waiting.get(context.getSystem()).becomes("");
+              StartupWaitReason.get(context.getSystem()).set("");
               done.complete(Done.DONE);
             }
-            case Ended(Throwable why) -> {
+            case Failed(Throwable why) -> {
               done.completeExceptionally(why);
               return Behaviors.stopped();
             }
@@ -148,26 +149,26 @@ final class FoundingActor {
         });
   }
 
-  private void heard(Standing s) {
-    founding.heard(
+  private void onPeerList(Standing s) {
+    dirBootstrapProtocol.onPeerList(
         s.from(),
         s.nodes().isEmpty()
             ? Optional.empty()
-            : Optional.of(new DirectoryMembers(s.nodes(), s.formed())));
+            : Optional.of(new DirMemberList(s.nodes(), s.formed())));
     if (done.isDone() && !s.formed()) {
-      tell(s.from()); // the periodic messages have stopped
+      sendListTo(s.from()); // the periodic messages have stopped
     }
   }
 
-  private void tell(NodeId node) {
+  private void sendListTo(NodeId node) {
     if (!node.equals(self)) {
-      Optional<DirectoryMembers> mine = store.known();
+      Optional<DirMemberList> mine = store.known();
       routes.send(
           node,
           new Standing(
               self,
-              mine.map(DirectoryMembers::nodes).orElse(List.of()),
-              mine.map(DirectoryMembers::formed).orElse(false)));
+              mine.map(DirMemberList::nodes).orElse(List.of()),
+              mine.map(DirMemberList::formed).orElse(false)));
     }
   }
 
@@ -175,39 +176,40 @@ final class FoundingActor {
     if (busy || done.isDone()) {
       return;
     }
-    switch (founding.next(store.known(), present(), create || beganWithTheDirectory())) {
-      case Founding.Next.Wait(String what) -> {
+    switch (dirBootstrapProtocol.next(
+        store.known(), dirNodes(), create || isOldestMemberDirNode())) {
+      case DirBootstrapProtocol.Action.Wait(String what) -> {
         if (!what.equals(waitsFor)) {
           waitsFor = what;
-          Waiting.get(context.getSystem()).becomes(what);
+          StartupWaitReason.get(context.getSystem()).set(what);
           context.getLog().info("event=waiting for=\"{}\"", what);
         }
       }
-      case Founding.Next.Write(DirectoryMembers members) -> {
+      case DirBootstrapProtocol.Action.Write(DirMemberList members) -> {
         busy = true;
         context.pipeToSelf(
             store.write(members),
-            (written, failure) -> failure == null ? new Written() : new Ended(failure));
+            (written, failure) -> failure == null ? new Written() : new Failed(failure));
       }
-      case Founding.Next.Formed(List<NodeId> nodes) -> {
+      case DirBootstrapProtocol.Action.Formed(List<NodeId> nodes) -> {
         busy = true;
         context.pipeToSelf(
-            takePart.apply(nodes),
-            (part, failure) -> failure == null ? new TakesPart() : new Ended(failure));
+            participate.apply(nodes),
+            (part, failure) -> failure == null ? new Joined() : new Failed(failure));
       }
-      case Founding.Next.Refuse(String why) ->
-          context.getSelf().tell(new Ended(new IllegalStateException(why)));
+      case DirBootstrapProtocol.Action.Refuse(String why) ->
+          context.getSelf().tell(new Failed(new IllegalStateException(why)));
     }
   }
 
-  private Set<NodeId> present() {
+  private Set<NodeId> dirNodes() {
     Set<NodeId> found = new HashSet<>();
     found.add(self);
     for (Member m : cluster.state().getMembers()) {
       if (m.hasRole(Role.DIR.label())
           && !m.status().equals(MemberStatus.down())
           && !m.status().equals(MemberStatus.exiting())) {
-        Members.nodeOf(m).ifPresent(found::add);
+        ClusterMemberInfo.nodeOf(m).ifPresent(found::add);
       }
     }
     return found;
@@ -217,7 +219,7 @@ final class FoundingActor {
    * Whether a DIR node started the cluster. Otherwise the cluster may have a DIR whose nodes are
    * offline.
    */
-  private boolean beganWithTheDirectory() {
+  private boolean isOldestMemberDirNode() {
     Optional<Member> oldest = Optional.empty();
     for (Member m : cluster.state().getMembers()) {
       if (oldest.isEmpty() || m.isOlderThan(oldest.get())) {

@@ -12,65 +12,69 @@ import org.apache.pekko.remote.FailureDetectorWithAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A failure detector for one member that combines heartbeats with a TCP probe ({@link Door}).
- * Heartbeats alone cannot distinguish a dead process from a starved one, so a timeout that
- * tolerates starvation would detect crashes late. Thread-safe.
+ * A failure detector for one member that combines heartbeats with a TCP probe ({@link
+ * TcpLivenessProbe}). Heartbeats alone cannot distinguish a dead process from a starved one, so a
+ * timeout that tolerates starvation would detect crashes late. Thread-safe.
  */
 public final class KnockingDetector implements FailureDetector, FailureDetectorWithAddress {
-  private final Duration knockAfter;
-  private final Duration longest;
-  private final Function<Address, Door> doors;
+  private final Duration probeAfter;
+  private final Duration maxPause;
+  private final Function<Address, TcpLivenessProbe> probes;
   private final LongSupplier nanos;
-  private @Nullable Door door;
-  private boolean heard;
-  private long heardAt;
+  private @Nullable TcpLivenessProbe probe;
+  private boolean hasHeartbeat;
+  private long lastHeartbeatAt;
 
   /** Called by Pekko, according to the failure detector's {@code implementation-class}. */
   public KnockingDetector(Config config, EventStream events) {
     this(
         config.getDuration("knock-after"),
         config.getDuration("acceptable-heartbeat-pause"),
-        a -> Door.of(a.getHost().orElseThrow(), a.getPort().orElseThrow()),
+        a -> TcpLivenessProbe.of(a.getHost().orElseThrow(), a.getPort().orElseThrow()),
         System::nanoTime);
   }
 
   /**
    * Creates a detector with injected dependencies.
    *
-   * @param knockAfter silence after which the port is probed
-   * @param longest silence after which the member is unreachable even if its port is open
+   * @param probeAfter silence after which the port is probed
+   * @param maxPause silence after which the member is unreachable even if its port is open
    */
   KnockingDetector(
-      Duration knockAfter, Duration longest, Function<Address, Door> doors, LongSupplier nanos) {
-    this.knockAfter = knockAfter;
-    this.longest = longest;
-    this.doors = doors;
+      Duration probeAfter,
+      Duration maxPause,
+      Function<Address, TcpLivenessProbe> probes,
+      LongSupplier nanos) {
+    this.probeAfter = probeAfter;
+    this.maxPause = maxPause;
+    this.probes = probes;
     this.nanos = nanos;
   }
 
   @Override
   public synchronized void setAddress(String address) {
-    door = doors.apply(AddressFromURIString.parse(address));
+    probe = probes.apply(AddressFromURIString.parse(address));
   }
 
   @Override
   public synchronized boolean isAvailable() {
-    long silent = nanos.getAsLong() - heardAt;
-    if (!heard || silent < knockAfter.toNanos()) {
+    long silent = nanos.getAsLong() - lastHeartbeatAt;
+    if (!hasHeartbeat || silent < probeAfter.toNanos()) {
       return true;
     }
-    boolean refused = door != null && door.since(heardAt) == Door.Answer.REFUSED;
-    return !refused && silent < longest.toNanos();
+    boolean refused =
+        probe != null && probe.outcomeSince(lastHeartbeatAt) == TcpLivenessProbe.Outcome.REFUSED;
+    return !refused && silent < maxPause.toNanos();
   }
 
   @Override
   public synchronized boolean isMonitoring() {
-    return heard;
+    return hasHeartbeat;
   }
 
   @Override
   public synchronized void heartbeat() {
-    heard = true;
-    heardAt = nanos.getAsLong();
+    hasHeartbeat = true;
+    lastHeartbeatAt = nanos.getAsLong();
   }
 }

@@ -15,13 +15,13 @@ import scala.concurrent.duration.FiniteDuration;
  * pekko.cluster.downing-provider-class}.
  */
 public final class PinnedDowning extends DowningProvider {
-  private final DowningRule.Patience patience;
+  private final NodeEvictionPolicy.Timeouts timeouts;
   private final Duration margin;
 
   public PinnedDowning(ActorSystem system) {
     Config config = system.settings().config();
-    this.patience =
-        new DowningRule.Patience(
+    this.timeouts =
+        new NodeEvictionPolicy.Timeouts(
             config.getDuration("troupe.node.down-after"),
             config.getDuration("troupe.node.stuck-after"));
     this.margin = config.getDuration("pekko.cluster.down-removal-margin");
@@ -34,6 +34,6 @@ public final class PinnedDowning extends DowningProvider {
 
   @Override
   public Option<Props> downingActorProps() {
-    return Option.apply(Adapter.props(() -> DowningActor.create(patience)));
+    return Option.apply(Adapter.props(() -> NodeEvictionActor.create(timeouts)));
   }
 }

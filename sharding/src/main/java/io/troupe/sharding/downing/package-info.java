@@ -1,6 +1,6 @@
 /**
- * Evicts unreachable members from the cluster. {@link io.troupe.sharding.downing.DowningRule}
- * decides when.
+ * Evicts unreachable members from the cluster. {@link
+ * io.troupe.sharding.downing.NodeEvictionPolicy} decides when.
  */
 @NullMarked
 package io.troupe.sharding.downing;

@@ -10,7 +10,7 @@ public final class GroupIds {
   private static final long SPREAD = 0x9e3779b97f4a7c15L;
 
   /** The DIR's group. A partition's id collides with it with probability 2^-63. */
-  public static final GroupId DIRECTORY = new GroupId(1);
+  public static final GroupId DIR = new GroupId(1);
 
   private GroupIds() {}
 

@@ -35,26 +35,29 @@ sealed interface GroupsCommand {
   /**
    * Requests an invitation to a direct link.
    *
-   * @param anew whether the receiver should also drop its own link to the sender, because nothing
-   *     arrives on it
+   * @param reconnect whether the receiver should also drop its own link to the sender, because
+   *     nothing arrives on it
    */
-  record AskLink(NodeId from, boolean anew) implements GroupsCommand, KryoSerializable {}
+  record AskLink(NodeId from, boolean reconnect) implements GroupsCommand, KryoSerializable {}
 
   record Invites(NodeId by, String host, Invitation to)
       implements GroupsCommand, KryoSerializable {}
 
   /** Asks the given members which of them serves. Never leaves the node. */
-  record Ask(GroupId group, List<NodeId> members) implements GroupsCommand {
-    public Ask {
+  record LookUpMaster(GroupId group, List<NodeId> members) implements GroupsCommand {
+    public LookUpMaster {
       members = List.copyOf(members);
     }
   }
 
   /** This node's member serves now. Never leaves the node. */
-  record Announce(GroupId group, long epoch) implements GroupsCommand {}
+  record AnnounceMaster(GroupId group, long epoch) implements GroupsCommand {}
 
   /** Starts this node's member. Never leaves the node. */
-  record Join(GroupSpec spec, Runnable onServing, CompletableFuture<Group> joined)
+  record Join(
+      ReplicationGroupSpec spec,
+      Runnable onServing,
+      CompletableFuture<ReplicationGroupHandle> joined)
       implements GroupsCommand {}
 
   /** Stops this node's member and deletes its data, if it may leave. Never leaves the node. */
@@ -62,5 +65,5 @@ sealed interface GroupsCommand {
       implements GroupsCommand {}
 
   /** This node's member has left. Never leaves the node. */
-  record Ended(GroupId group) implements GroupsCommand {}
+  record MemberStopped(GroupId group) implements GroupsCommand {}
 }

@@ -18,25 +18,25 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Masters {
   /** The polling interval while a group is in use. */
-  private static final long ASK_NANOS = Duration.ofMillis(300).toNanos();
+  private static final long REFRESH_NANOS = Duration.ofMillis(300).toNanos();
 
   /** The polling interval while the master is unknown. */
-  private static final long ASK_SOON_NANOS = Duration.ofMillis(20).toNanos();
+  private static final long MISS_RETRY_NANOS = Duration.ofMillis(20).toNanos();
 
   /** How long an announcement is valid. */
-  private static final long COUNTS_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final long TTL_NANOS = Duration.ofSeconds(2).toNanos();
 
   /** How long an announcement overrides those of older epochs. */
-  private static final long OUTDATES_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long EPOCH_TTL_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** Above this size, groups that were not used recently are evicted. */
-  private static final int MAX_KNOWN = 100_000;
+  private static final int MAX_ENTRIES = 100_000;
 
   private final LongSupplier nanoClock;
-  private final Map<GroupId, Known> known = new ConcurrentHashMap<>();
-  private volatile BiConsumer<GroupId, List<NodeId>> asker = (group, members) -> {};
+  private final Map<GroupId, CachedMaster> known = new ConcurrentHashMap<>();
+  private volatile BiConsumer<GroupId, List<NodeId>> lookUp = (group, members) -> {};
 
-  private record Known(@Nullable NodeId node, long epoch, long heardAt, long askedAt) {}
+  private record CachedMaster(@Nullable NodeId node, long epoch, long confirmedAt, long askedAt) {}
 
   /**
    * Creates an empty cache.
@@ -48,8 +48,8 @@ public final class Masters {
   }
 
   /** Sets the non-blocking function that polls a group's members. */
-  void begin(BiConsumer<GroupId, List<NodeId>> asksMembers) {
-    asker = asksMembers;
+  void setLookUp(BiConsumer<GroupId, List<NodeId>> asksMembers) {
+    lookUp = asksMembers;
   }
 
   /**
@@ -59,40 +59,40 @@ public final class Masters {
    */
   public Optional<NodeId> of(GroupId group, List<NodeId> members) {
     long now = nanoClock.getAsLong();
-    Known k = known.get(group);
+    CachedMaster k = known.get(group);
     if (k == null) {
       ask(group, members, now);
       return Optional.empty();
     }
-    boolean counts = k.node() != null && now - k.heardAt() < COUNTS_NANOS;
-    if (now - k.askedAt() >= (counts ? ASK_NANOS : ASK_SOON_NANOS)) {
+    boolean isFresh = k.node() != null && now - k.confirmedAt() < TTL_NANOS;
+    if (now - k.askedAt() >= (isFresh ? REFRESH_NANOS : MISS_RETRY_NANOS)) {
       ask(group, members, now);
     }
-    return counts ? Optional.ofNullable(k.node()) : Optional.empty();
+    return isFresh ? Optional.ofNullable(k.node()) : Optional.empty();
   }
 
   private void ask(GroupId group, List<NodeId> members, long now) {
-    if (known.size() >= MAX_KNOWN) {
-      known.values().removeIf(k -> now - k.askedAt() >= COUNTS_NANOS);
+    if (known.size() >= MAX_ENTRIES) {
+      known.values().removeIf(k -> now - k.askedAt() >= TTL_NANOS);
     }
     known.merge(
         group,
-        new Known(null, 0, now, now),
-        (old, fresh) -> new Known(old.node(), old.epoch(), old.heardAt(), now));
-    asker.accept(group, members);
+        new CachedMaster(null, 0, now, now),
+        (old, fresh) -> new CachedMaster(old.node(), old.epoch(), old.confirmedAt(), now));
+    lookUp.accept(group, members);
   }
 
   /**
    * Records that a node serves the group. An older epoch is ignored, unless the newer one has long
    * been silent: the group may then have been restored from a backup.
    */
-  void heard(GroupId group, NodeId node, long epoch) {
+  void onMasterAnnounced(GroupId group, NodeId node, long epoch) {
     long now = nanoClock.getAsLong();
     known.computeIfPresent(
         group,
         (g, old) ->
-            epoch < old.epoch() && now - old.heardAt() < OUTDATES_NANOS
+            epoch < old.epoch() && now - old.confirmedAt() < EPOCH_TTL_NANOS
                 ? old
-                : new Known(node, epoch, now, old.askedAt()));
+                : new CachedMaster(node, epoch, now, old.askedAt()));
   }
 }

@@ -3,8 +3,8 @@
  * {@link io.troupe.lsm.group.GroupMember}, and change a group's membership while it runs.
  *
  * <p>Memberships are numbered log entries; the catalog holds the desired members and follows the
- * log. Each master continues from that state ({@link io.troupe.sharding.group.MemberPlan}), so any
- * node may fail at any time.
+ * log. Each master continues from that state ({@link
+ * io.troupe.sharding.group.MembershipChangePlan}), so any node may fail at any time.
  *
  * <p><b>At most one master can commit.</b> This depends only on the log: a majority promises an
  * epoch to one master and rejects older ones. Memberships change by one voter at a time, each after
@@ -14,8 +14,8 @@
  *
  * <p><b>No master serves stale reads.</b> A master reads locally while it holds the lease of the
  * group's cell. The cell's view is the newest committed membership ({@link
- * io.troupe.sharding.group.MasterLease}). A view starts when a majority of <em>its</em> members has
- * permanently closed all earlier views and their leases have expired. Consecutive majorities
+ * io.troupe.sharding.group.MasterElection}). A view starts when a majority of <em>its</em> members
+ * has permanently closed all earlier views and their leases have expired. Consecutive majorities
  * overlap, so no majority of the old view remains to grant or renew a lease. Only a master with the
  * current view's lease proposes the next membership, so all still older views were closed before.
  */

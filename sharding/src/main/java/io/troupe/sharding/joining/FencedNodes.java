@@ -22,7 +22,7 @@ public final class FencedNodes implements Extension {
   private static final Id ID = new Id();
 
   private volatile Map<NodeId, String> addresses = Map.of();
-  private ClusterMemory memory = ClusterMemory.NONE;
+  private ClusterIdentityStore memory = ClusterIdentityStore.NONE;
   private boolean isStored = true;
 
   FencedNodes() {}
@@ -47,7 +47,7 @@ public final class FencedNodes implements Extension {
     return addresses.keySet();
   }
 
-  synchronized void load(ClusterMemory from) {
+  synchronized void load(ClusterIdentityStore from) {
     memory = from;
     addresses = Map.copyOf(from.fenced());
   }

@@ -13,13 +13,13 @@ sealed interface Found {
   record NoSuchHost() implements Found {}
 
   /** The host is down or unreachable. */
-  record NoWay() implements Found {}
+  record Unreachable() implements Found {}
 
   /** The host is up, but no process listens. */
-  record Nobody() implements Found {}
+  record NotListening() implements Found {}
 
   /** A process listens but does not reply: it is hung, or not a node. */
-  record Silence() implements Found {}
+  record NoReply() implements Found {}
 
   /**
    * A node's description of itself.

@@ -4,11 +4,11 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.serialization.Added;
 import io.troupe.actors.serialization.KryoSerializable;
+import io.troupe.sharding.ClusterMemberInfo;
 import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.Members;
-import io.troupe.sharding.Registry;
-import io.troupe.sharding.downing.Visitor;
-import io.troupe.sharding.link.NodePort;
+import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.downing.RemoteContactEvent;
+import io.troupe.sharding.link.NodePortServer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,9 +39,9 @@ final class Reception {
   /** The actor's name below {@code /system}. */
   static final String NAME = "reception";
 
-  private static final NodeId NOBODY = new NodeId(new UUID(0, 0));
+  private static final NodeId NO_NODE = new NodeId(new UUID(0, 0));
   private static final Duration LIMIT = Duration.ofSeconds(2);
-  private static final Duration LOOK = Duration.ofMillis(500);
+  private static final Duration CLUSTER_ID_INTERVAL = Duration.ofMillis(500);
   private static final Duration SPREAD_INTERVAL = Duration.ofSeconds(5);
 
   private static final Set<MemberStatus> ADMITTED =
@@ -52,48 +52,52 @@ final class Reception {
   /**
    * Asks a node to describe itself.
    *
-   * @param visits true unless the sender is a node that wants to join
+   * @param notJoining true unless the sender is a node that wants to join
    * @param fenced see {@link FencedNodes}
    */
   record Hello(
       NodeId from,
       ActorRef<Found.Node> replyTo,
-      @Added boolean visits,
+      @Added boolean notJoining,
       @Added List<Found.Resident> fenced)
       implements Command, KryoSerializable {}
 
   /** The cluster's id is not known yet. */
-  private record Look() implements Command {}
+  private record ResolveClusterId() implements Command {}
 
   private record SpreadFence() implements Command {}
 
-  private record Told(Found who) implements Command {}
+  private record ProbeCompleted(Found result) implements Command {}
 
   private final ActorContext<Command> context;
   private final NodeId self;
   private final Cluster cluster;
-  private final Greeter greeter;
+  private final PeerDiscoveryClient peerDiscoveryClient;
   private final FencedNodes fenced;
   private final Supplier<Stage> stage;
-  private final ClusterMemory memory;
+  private final ClusterIdentityStore memory;
   private volatile Optional<UUID> id;
 
   private Reception(
-      ActorContext<Command> context, NodeId self, Supplier<Stage> stage, ClusterMemory memory) {
+      ActorContext<Command> context,
+      NodeId self,
+      Supplier<Stage> stage,
+      ClusterIdentityStore memory) {
     this.context = context;
     this.self = self;
     this.cluster = Cluster.get(Adapter.toClassic(context.getSystem()));
-    this.greeter = new Greeter(context.getSystem(), self);
+    this.peerDiscoveryClient = new PeerDiscoveryClient(context.getSystem(), self);
     this.fenced = FencedNodes.get(context.getSystem());
     this.stage = stage;
     this.memory = memory;
     this.id = memory.cluster();
-    Waiting waiting = Waiting.get(context.getSystem());
-    NodePort.of(context.getSystem()).ifPresent(port -> port.introduceWith(() -> id, waiting::what));
+    StartupWaitReason startupWaitReason = StartupWaitReason.get(context.getSystem());
+    NodePortServer.of(context.getSystem())
+        .ifPresent(port -> port.setHandshakeSources(() -> id, startupWaitReason::reason));
   }
 
   /** Creates the actor, which needs a blocking dispatcher. */
-  static Behavior<Command> create(NodeId self, Supplier<Stage> stage, ClusterMemory memory) {
+  static Behavior<Command> create(NodeId self, Supplier<Stage> stage, ClusterIdentityStore memory) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
@@ -102,19 +106,20 @@ final class Reception {
                   Reception r = new Reception(context, self, stage, memory);
                   timers.startTimerWithFixedDelay(new SpreadFence(), SPREAD_INTERVAL);
                   if (r.id.isEmpty()) {
-                    timers.startTimerWithFixedDelay(new Look(), LOOK);
+                    timers.startTimerWithFixedDelay(new ResolveClusterId(), CLUSTER_ID_INTERVAL);
                   }
                   return Behaviors.receiveMessage(
                       command -> {
                         switch (command) {
-                          case Hello h -> r.hear(h);
-                          case Look l -> r.look();
+                          case Hello h -> r.onHello(h);
+                          case ResolveClusterId l -> r.resolveClusterId();
                           case SpreadFence s -> r.spreadFence();
-                          case Told(Found.Node n) -> n.cluster().ifPresent(r::learn);
-                          case Told t -> {}
+                          case ProbeCompleted(Found.Node n) ->
+                              n.cluster().ifPresent(r::adoptClusterId);
+                          case ProbeCompleted t -> {}
                         }
                         if (r.id.isPresent()) {
-                          timers.cancel(new Look());
+                          timers.cancel(new ResolveClusterId());
                         }
                         return Behaviors.same();
                       });
@@ -123,18 +128,19 @@ final class Reception {
 
   /** Asks another node to describe itself, and fails if it does not reply. */
   static CompletionStage<Found.Node> ask(
-      ActorSystem<?> system, Address node, NodeId from, boolean visits) {
+      ActorSystem<?> system, Address node, NodeId from, boolean notJoining) {
     return Patterns.askWithReplyTo(
             ClusterNode.systemActor(system, node, NAME),
             replyTo ->
-                new Hello(from, Adapter.toTyped(replyTo), visits, FencedNodes.get(system).all()),
+                new Hello(
+                    from, Adapter.toTyped(replyTo), notJoining, FencedNodes.get(system).all()),
             LIMIT)
         .thenApply(Found.Node.class::cast);
   }
 
   /** Asks on behalf of a client rather than a node. */
-  static CompletionStage<Found.Node> visit(ActorSystem<?> system, String hostPort) {
-    return ask(system, ClusterNode.address(hostPort), NOBODY, true);
+  static CompletionStage<Found.Node> askAsClient(ActorSystem<?> system, String hostPort) {
+    return ask(system, ClusterNode.address(hostPort), NO_NODE, true);
   }
 
   /**
@@ -145,7 +151,7 @@ final class Reception {
     if (fenced.nodes().isEmpty()) {
       return;
     }
-    List<String> members = introduction().members().stream().map(Found.Resident::address).toList();
+    List<String> members = describeSelf().members().stream().map(Found.Resident::address).toList();
     List<String> targets = new ArrayList<>();
     if (!members.isEmpty()) {
       targets.add(members.get(ThreadLocalRandom.current().nextInt(members.size())));
@@ -156,28 +162,32 @@ final class Reception {
           .filter(a -> !members.contains(a))
           .forEach(targets::add);
     }
-    targets.forEach(address -> greeter.greet(address, true));
+    targets.forEach(address -> peerDiscoveryClient.greet(address, true));
   }
 
-  private void hear(Hello hello) {
+  private void onHello(Hello hello) {
     fenced.merge(hello.from(), hello.fenced());
-    hello.replyTo().tell(introduction());
-    if (hello.visits()) {
+    hello.replyTo().tell(describeSelf());
+    if (hello.notJoining()) {
       return;
     }
     Optional<String> from = Adapter.toClassic(hello.replyTo()).path().address().getHost();
     if (from.isPresent() && !from.equals(cluster.selfAddress().getHost())) {
-      context.getSystem().classicSystem().eventStream().publish(new Visitor(hello.from()));
+      context
+          .getSystem()
+          .classicSystem()
+          .eventStream()
+          .publish(new RemoteContactEvent(hello.from()));
     }
   }
 
-  private Found.Node introduction() {
+  private Found.Node describeSelf() {
     List<Found.Resident> members = new ArrayList<>();
     // A member that is admitted but not yet up may be all that remains of the cluster.
     if (ADMITTED.contains(cluster.selfMember().status())) {
       for (Member m : cluster.state().getMembers()) {
         if (!m.status().equals(MemberStatus.down())) {
-          Members.nodeOf(m)
+          ClusterMemberInfo.nodeOf(m)
               .ifPresent(
                   node -> members.add(new Found.Resident(node, ClusterNode.hostPort(m.address()))));
         }
@@ -189,13 +199,13 @@ final class Reception {
         stage.get(),
         id,
         members,
-        Registry.get(context.getSystem()).view().protocol(),
-        Waiting.get(context.getSystem()).what(),
+        DirViewCache.get(context.getSystem()).view().protocol(),
+        StartupWaitReason.get(context.getSystem()).reason(),
         fenced.all());
   }
 
   /** Gets the cluster id from the oldest member, so that all members have the same. */
-  private void look() {
+  private void resolveClusterId() {
     if (id.isPresent() || !cluster.selfMember().status().equals(MemberStatus.up())) {
       return;
     }
@@ -206,18 +216,19 @@ final class Reception {
       }
     }
     if (oldest.equals(cluster.selfMember())) {
-      learn(UUID.randomUUID());
+      adoptClusterId(UUID.randomUUID());
     } else {
       context.pipeToSelf(
-          greeter.greet(ClusterNode.hostPort(oldest.address())),
-          (who, failure) -> new Told(who == null ? new Found.NoWay() : who));
+          peerDiscoveryClient.greet(ClusterNode.hostPort(oldest.address())),
+          (result, failure) ->
+              new ProbeCompleted(result == null ? new Found.Unreachable() : result));
     }
   }
 
-  private void learn(UUID cluster) {
+  private void adoptClusterId(UUID cluster) {
     if (id.isEmpty()) {
       try {
-        memory.learned(cluster);
+        memory.saveClusterId(cluster);
         id = Optional.of(cluster);
       } catch (IOException e) {
         context.getLog().warn("cluster={} event=not-written cause={}", cluster, e.getMessage());

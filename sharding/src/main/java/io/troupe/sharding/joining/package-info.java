@@ -1,7 +1,7 @@
 /**
  * Joins a node to its own cluster, and to no other. The node first contacts all addresses that it
  * knows: {@link io.troupe.sharding.joining.Reception} replies, and {@link
- * io.troupe.sharding.joining.Arrival} decides.
+ * io.troupe.sharding.joining.ClusterJoinPolicy} decides.
  */
 @NullMarked
 package io.troupe.sharding.joining;

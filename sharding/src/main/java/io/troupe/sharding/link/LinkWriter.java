@@ -1,8 +1,8 @@
 package io.troupe.sharding.link;
 
-import io.troupe.actors.security.Pieces;
-import io.troupe.actors.security.Security;
-import io.troupe.actors.security.Wire;
+import io.troupe.actors.security.ByteBuffers;
+import io.troupe.actors.security.ByteStreamTransport;
+import io.troupe.actors.security.TlsContext;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -33,28 +33,31 @@ final class LinkWriter implements AutoCloseable {
   /** The connection is closed if the peer accepts no bytes for this long. */
   private static final long STALL_MILLIS = 2_000;
 
-  static final int MAX_WAITING_BYTES = 8 << 20;
+  static final int MAX_QUEUED_BYTES = 8 << 20;
 
   private final SocketChannel channel;
-  private final Wire wire;
+  private final ByteStreamTransport byteStreamTransport;
   private final Executor blocking;
-  private final Runnable closed;
-  private final ArrayDeque<ByteBuffer> waiting = new ArrayDeque<>();
-  private long waitingBytes;
+  private final Runnable onClosed;
+  private final ArrayDeque<ByteBuffer> queue = new ArrayDeque<>();
+  private long queuedBytes;
 
   /**
    * Creates a writer for a non-blocking channel.
    *
    * @param wire creates the layer through which all bytes pass
    * @param blocking runs tasks that may wait for the socket
-   * @param closed called on every close, possibly more than once
+   * @param onClosed called on every close, possibly more than once
    */
   LinkWriter(
-      SocketChannel channel, Function<Wire.Out, Wire> wire, Executor blocking, Runnable closed) {
+      SocketChannel channel,
+      Function<ByteStreamTransport.ByteSink, ByteStreamTransport> wire,
+      Executor blocking,
+      Runnable onClosed) {
     this.channel = channel;
-    this.wire = wire.apply(this::put);
+    this.byteStreamTransport = wire.apply(this::put);
     this.blocking = blocking;
-    this.closed = closed;
+    this.onClosed = onClosed;
   }
 
   /**
@@ -65,15 +68,15 @@ final class LinkWriter implements AutoCloseable {
    * @param blocking runs tasks that may wait for the socket
    */
   static LinkWriter connect(
-      InetSocketAddress to, Security security, ByteBuffer greeting, Executor blocking)
+      InetSocketAddress to, TlsContext tlsContext, ByteBuffer greeting, Executor blocking)
       throws IOException {
     SocketChannel channel = SocketChannel.open();
     try {
       channel.socket().connect(to, CONNECT_MILLIS);
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
       channel.socket().setSoTimeout(CONNECT_MILLIS);
-      LinkWriter link = new LinkWriter(channel, security::connecting, blocking, () -> {});
-      link.wire.send(greeting);
+      LinkWriter link = new LinkWriter(channel, tlsContext::connecting, blocking, () -> {});
+      link.byteStreamTransport.send(greeting);
       link.awaitReader();
       channel.configureBlocking(false);
       return link;
@@ -84,23 +87,24 @@ final class LinkWriter implements AutoCloseable {
   }
 
   private void awaitReader() throws IOException {
-    byte[] came = new byte[HANDSHAKE_BYTES];
+    byte[] received = new byte[HANDSHAKE_BYTES];
     ByteArrayOutputStream answer = new ByteArrayOutputStream();
     while (answer.size() == 0) {
-      int bytes = channel.socket().getInputStream().read(came);
+      int bytes = channel.socket().getInputStream().read(received);
       if (bytes < 0) {
         throw new IOException("refused");
       }
-      wire.receive(ByteBuffer.wrap(came, 0, bytes), plain -> answer.write(plain.get()));
+      byteStreamTransport.receive(
+          ByteBuffer.wrap(received, 0, bytes), plain -> answer.write(plain.get()));
     }
-    if (answer.toByteArray()[0] != Incoming.READS) {
+    if (answer.toByteArray()[0] != InboundPeerLink.GREETING_ACK) {
       throw new IOException("refused");
     }
   }
 
-  /** The connection's {@link Wire}, which also decodes incoming bytes. */
-  Wire wire() {
-    return wire;
+  /** The connection's {@link ByteStreamTransport}, which also decodes incoming bytes. */
+  ByteStreamTransport wire() {
+    return byteStreamTransport;
   }
 
   /**
@@ -109,11 +113,12 @@ final class LinkWriter implements AutoCloseable {
    * @return false if it was not sent, because the connection is closed or its queue is full
    */
   boolean send(ByteBuffer frame) {
-    if (!hasRoom(frame.remaining())) {
+    if (!hasCapacity(frame.remaining())) {
       return false;
     }
     try {
-      wire.send(frame); // outside this monitor, which is acquired after the wire's lock
+      byteStreamTransport.send(
+          frame); // outside this monitor, which is acquired after the wire's lock
       return true;
     } catch (IOException | RejectedExecutionException e) { // the latter if the owner is closing
       LOG.debug("event=link-broken", e);
@@ -122,24 +127,24 @@ final class LinkWriter implements AutoCloseable {
     }
   }
 
-  private synchronized boolean hasRoom(int bytes) {
-    return channel.isOpen() && waitingBytes + bytes <= MAX_WAITING_BYTES;
+  private synchronized boolean hasCapacity(int bytes) {
+    return channel.isOpen() && queuedBytes + bytes <= MAX_QUEUED_BYTES;
   }
 
   private synchronized void put(ByteBuffer bytes) throws IOException {
-    if (waiting.isEmpty()) {
+    if (queue.isEmpty()) {
       channel.write(bytes);
     }
     if (bytes.hasRemaining()) {
-      waitingBytes += bytes.remaining();
-      waiting.add(Pieces.keep(bytes));
-      if (waiting.size() == 1) {
-        blocking.execute(this::writeWaiting);
+      queuedBytes += bytes.remaining();
+      queue.add(ByteBuffers.copyRemaining(bytes));
+      if (queue.size() == 1) {
+        blocking.execute(this::drainQueue);
       }
     }
   }
 
-  private void writeWaiting() {
+  private void drainQueue() {
     try (Selector writable = Selector.open()) {
       channel.register(writable, SelectionKey.OP_WRITE);
       while (writeSome()) {
@@ -156,12 +161,12 @@ final class LinkWriter implements AutoCloseable {
 
   /** Writes as much as possible, and returns whether bytes remain. */
   private synchronized boolean writeSome() throws IOException {
-    for (ByteBuffer next = waiting.peek(); next != null; next = waiting.peek()) {
-      waitingBytes -= channel.write(next);
+    for (ByteBuffer next = queue.peek(); next != null; next = queue.peek()) {
+      queuedBytes -= channel.write(next);
       if (next.hasRemaining()) {
         return true;
       }
-      waiting.remove();
+      queue.remove();
     }
     return false;
   }
@@ -169,9 +174,9 @@ final class LinkWriter implements AutoCloseable {
   /** Closes the connection and discards queued bytes. */
   @Override
   public synchronized void close() {
-    waiting.clear();
-    waitingBytes = 0;
+    queue.clear();
+    queuedBytes = 0;
     CloseHelper.quietClose(channel);
-    closed.run();
+    onClosed.run();
   }
 }

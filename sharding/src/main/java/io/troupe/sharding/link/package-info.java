@@ -1,6 +1,7 @@
 /**
- * TCP connections beside Artery. Start with {@link io.troupe.sharding.link.Links} for those between
- * nodes, and with {@link io.troupe.sharding.link.NodePort} for those of clients.
+ * TCP connections beside Artery. Start with {@link io.troupe.sharding.link.DirectPeerLinkPool} for
+ * those between nodes, and with {@link io.troupe.sharding.link.NodePortServer} for those of
+ * clients.
  */
 @NullMarked
 package io.troupe.sharding.link;

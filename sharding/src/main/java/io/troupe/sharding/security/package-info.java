@@ -1,7 +1,7 @@
 /**
  * Key handling that nodes and clients share: TLS for cluster connections ({@link
- * io.troupe.sharding.security.Artery}), requests to the certificate authority, and key renewal
- * ({@link io.troupe.sharding.security.Renewal}).
+ * io.troupe.sharding.security.ArteryTlsProvider}), requests to the certificate authority, and key
+ * renewal ({@link io.troupe.sharding.security.CertificateRenewer}).
  */
 @NullMarked
 package io.troupe.sharding.security;

@@ -2,7 +2,7 @@ package io.troupe.sharding.downing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.sharding.downing.Door.Answer;
+import io.troupe.sharding.downing.TcpLivenessProbe.Outcome;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -14,12 +14,12 @@ final class KnockingDetectorTest {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
   private long now = 7;
-  private Answer answer = Answer.NONE;
-  private int knocks;
+  private Outcome outcome = Outcome.NONE;
+  private int probeCount;
 
-  private CompletableFuture<Answer> knock() {
-    knocks++;
-    return CompletableFuture.completedFuture(answer);
+  private CompletableFuture<Outcome> probe() {
+    probeCount++;
+    return CompletableFuture.completedFuture(outcome);
   }
 
   private KnockingDetector detector() {
@@ -27,7 +27,7 @@ final class KnockingDetectorTest {
         new KnockingDetector(
             Duration.ofSeconds(2),
             Duration.ofSeconds(10),
-            address -> new Door(this::knock, () -> now),
+            address -> new TcpLivenessProbe(this::probe, () -> now),
             () -> now);
     d.setAddress("pekko://troupe@h:1");
     return d;
@@ -41,7 +41,7 @@ final class KnockingDetectorTest {
   }
 
   @Test
-  void whoWasNeverHeardOfIsAwaited() {
+  void memberIsAvailableBeforeFirstHeartbeat() {
     KnockingDetector d = detector();
 
     assertThat(d.isMonitoring()).isFalse();
@@ -49,30 +49,30 @@ final class KnockingDetectorTest {
   }
 
   @Test
-  void whoIsHeardOfIsNotKnockedAt() {
+  void memberWithRecentHeartbeatIsNotProbed() {
     KnockingDetector d = detector();
     d.heartbeat();
 
     assertThat(availableAfter(d, 1)).isTrue();
     assertThat(d.isMonitoring()).isTrue();
-    assertThat(knocks).isZero();
+    assertThat(probeCount).isZero();
   }
 
   @Test
-  void aProcessThatHasEndedIsFoundSoon() {
+  void exitedProcessIsDetectedEarly() {
     KnockingDetector d = detector();
     d.heartbeat();
-    answer = Answer.REFUSED;
+    outcome = Outcome.REFUSED;
 
     assertThat(availableAfter(d, 2)).isFalse();
   }
 
   @Test
-  void aSilentOneHasTheAcceptablePause() {
-    for (Answer a : new Answer[] {Answer.OPENED, Answer.NONE}) {
+  void silentMemberGetsAcceptablePause() {
+    for (Outcome a : new Outcome[] {Outcome.OPENED, Outcome.NONE}) {
       KnockingDetector d = detector();
       d.heartbeat();
-      answer = a;
+      outcome = a;
 
       assertThat(availableAfter(d, 9)).isTrue();
       assertThat(availableAfter(d, 1)).isFalse();
@@ -83,10 +83,10 @@ final class KnockingDetectorTest {
   void aRefusalFromBeforeTheLastHeartbeatDoesNotCount() {
     KnockingDetector d = detector();
     d.heartbeat();
-    answer = Answer.REFUSED;
+    outcome = Outcome.REFUSED;
     assertThat(availableAfter(d, 3)).isFalse();
 
-    answer = Answer.OPENED;
+    outcome = Outcome.OPENED;
     now += SECOND;
     d.heartbeat();
 
@@ -94,26 +94,26 @@ final class KnockingDetectorTest {
     assertThat(availableAfter(d, 2)).isTrue();
   }
 
-  private static Answer answerOf(Door door) {
+  private static Outcome outcomeOf(TcpLivenessProbe tcpLivenessProbe) {
     long begun = System.nanoTime();
-    Answer found = door.since(begun);
-    while (found == Answer.NONE && System.nanoTime() - begun < 30 * SECOND) {
+    Outcome found = tcpLivenessProbe.outcomeSince(begun);
+    while (found == Outcome.NONE && System.nanoTime() - begun < 30 * SECOND) {
       Thread.onSpinWait();
-      found = door.since(begun);
+      found = tcpLivenessProbe.outcomeSince(begun);
     }
     return found;
   }
 
   @Test
-  void aPortTellsWhetherSomebodyListens() throws IOException {
+  void probeDistinguishesOpenAndClosedPorts() throws IOException {
     String host = InetAddress.getLoopbackAddress().getHostAddress();
     int port;
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = socket.getLocalPort();
 
-      assertThat(answerOf(Door.of(host, port))).isEqualTo(Answer.OPENED);
+      assertThat(outcomeOf(TcpLivenessProbe.of(host, port))).isEqualTo(Outcome.OPENED);
     }
 
-    assertThat(answerOf(Door.of(host, port))).isEqualTo(Answer.REFUSED);
+    assertThat(outcomeOf(TcpLivenessProbe.of(host, port))).isEqualTo(Outcome.REFUSED);
   }
 }

@@ -23,77 +23,77 @@ final class MastersTest {
 
   @BeforeEach
   void begin() {
-    masters.begin(
+    masters.setLookUp(
         (group, members) -> {
           assertThat(members).isEqualTo(MEMBERS);
           asked.add(group);
         });
   }
 
-  private void pass(Duration time) {
+  private void advance(Duration time) {
     now += time.toNanos();
   }
 
   @Test
-  void asksTheMembersOfAGroupThatItKnowsNothingOf() {
+  void pollsMembersOfUnknownGroup() {
     assertThat(masters.of(GROUP, MEMBERS)).isEmpty();
     assertThat(masters.of(GROUP, MEMBERS)).isEmpty();
     assertThat(asked).containsExactly(GROUP);
 
-    pass(Duration.ofMillis(25));
+    advance(Duration.ofMillis(25));
     assertThat(masters.of(GROUP, MEMBERS)).isEmpty();
     assertThat(asked).hasSize(2);
   }
 
   @Test
-  void knowsWhoSaidThatItServesAndGoesOnAsking() {
+  void cachesMasterAndKeepsPolling() {
     var unused = masters.of(GROUP, MEMBERS);
-    masters.heard(GROUP, A, 7);
+    masters.onMasterAnnounced(GROUP, A, 7);
 
     assertThat(masters.of(GROUP, MEMBERS)).contains(A);
     assertThat(asked).hasSize(1);
-    pass(Duration.ofMillis(350));
+    advance(Duration.ofMillis(350));
     assertThat(masters.of(GROUP, MEMBERS)).contains(A);
     assertThat(asked).hasSize(2);
   }
 
   @Test
-  void forgetsAMasterOfWhichNothingIsHeard() {
+  void silentMasterExpires() {
     var unused = masters.of(GROUP, MEMBERS);
-    masters.heard(GROUP, A, 7);
+    masters.onMasterAnnounced(GROUP, A, 7);
 
-    pass(Duration.ofMillis(2_100));
+    advance(Duration.ofMillis(2_100));
 
     assertThat(masters.of(GROUP, MEMBERS)).isEmpty();
   }
 
   @Test
-  void aNewerEpochCountsAndAnOlderOneDoesNot() {
+  void olderEpochIsIgnored() {
     var unused = masters.of(GROUP, MEMBERS);
-    masters.heard(GROUP, A, 7);
-    masters.heard(GROUP, B, 9);
-    masters.heard(GROUP, A, 7);
+    masters.onMasterAnnounced(GROUP, A, 7);
+    masters.onMasterAnnounced(GROUP, B, 9);
+    masters.onMasterAnnounced(GROUP, A, 7);
 
     assertThat(masters.of(GROUP, MEMBERS)).contains(B);
   }
 
   @Test
-  void anOlderEpochCountsWhereTheGroupWasRestoredFromACopy() {
+  void olderEpochIsAcceptedAfterRestore() {
     var unused = masters.of(GROUP, MEMBERS);
-    masters.heard(GROUP, A, 12);
+    masters.onMasterAnnounced(GROUP, A, 12);
 
-    pass(Duration.ofSeconds(9));
-    masters.heard(GROUP, B, 9);
+    advance(Duration.ofSeconds(9));
+    masters.onMasterAnnounced(GROUP, B, 9);
     assertThat(masters.of(GROUP, MEMBERS)).isEmpty();
 
-    pass(Duration.ofSeconds(2));
-    masters.heard(GROUP, B, 9);
+    advance(Duration.ofSeconds(2));
+    masters.onMasterAnnounced(GROUP, B, 9);
     assertThat(masters.of(GROUP, MEMBERS)).contains(B);
   }
 
   @Test
-  void remembersNothingOfGroupsThatNobodyAsksFor() {
-    masters.heard(GROUP, A, 7);
+  void doesNotCacheUnusedGroups() {
+    masters.onMasterAnnounced(GROUP, A, 7);
 
     assertThat(masters.of(GROUP, MEMBERS)).isEmpty();
   }

@@ -15,9 +15,9 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.EntityTypes;
-import io.troupe.sharding.Registry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +51,7 @@ final class UnknownMasterTest {
     VolumeRecord volume =
         new VolumeRecord(
             PARTITION.volume(), "home", policy, List.of(both), VolumeRecord.State.ACTIVE);
-    Registry.get(kit.system())
+    DirViewCache.get(kit.system())
         .publish(new DirectoryView(new ViewVersion(1, 1), List.of(), List.of(volume)));
   }
 
@@ -65,14 +65,14 @@ final class UnknownMasterTest {
   }
 
   @Test
-  void getsAnAnswerWhenThatIsFoundOut() throws Exception {
+  void askSucceedsOnceMasterIsFound() throws Exception {
     AtomicInteger asked = new AtomicInteger();
     entities
         .masters()
-        .begin(
+        .setLookUp(
             (group, members) -> {
               if (asked.incrementAndGet() == 3) {
-                entities.masters().heard(group, SELF, 1);
+                entities.masters().onMasterAnnounced(group, SELF, 1);
               }
             });
 
@@ -86,7 +86,9 @@ final class UnknownMasterTest {
 
   @Test
   void aMessageWaitsForTheLookUpThatItStarts() {
-    entities.masters().begin((group, members) -> entities.masters().heard(group, SELF, 1));
+    entities
+        .masters()
+        .setLookUp((group, members) -> entities.masters().onMasterAnnounced(group, SELF, 1));
     VolumeCommand command = new VolumeCommand.GetPosition(kit.system().ignoreRef());
 
     entities.tell(PARTITION, command);
@@ -95,7 +97,7 @@ final class UnknownMasterTest {
   }
 
   @Test
-  void waitsNoLongerThanItWantsTo() {
+  void askFailsAtItsTimeout() {
     CompletionStage<Result<Long>> answer = ask(Duration.ofMillis(100));
 
     assertThatThrownBy(() -> answer.toCompletableFuture().get(LIMIT.toSeconds(), TimeUnit.SECONDS))

@@ -13,14 +13,14 @@ class VersionCheckTest {
   private final Config own = ConfigFactory.load();
 
   @Test
-  void letsInWhoSendsWhatThisVersionSends() {
+  void acceptsNodeWithVersionKey() {
     Config sent = own.withOnlyPath(check.requiredKeys().head());
 
     assertThat(check.check(sent, own)).isEqualTo(Valid$.MODULE$);
   }
 
   @Test
-  void keepsOutWhoDoesNotKnowOfVersions() {
+  void rejectsNodeWithoutVersionKey() {
     assertThat(check.check(ConfigFactory.empty(), own)).isInstanceOf(Invalid.class);
   }
 }

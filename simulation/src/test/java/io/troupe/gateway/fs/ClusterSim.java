@@ -21,12 +21,12 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.mrc.volume.SimMrc;
-import io.troupe.mrc.volume.SimRefs;
 import io.troupe.osd.replica.SimOsd;
-import io.troupe.osd.store.SimSet;
-import io.troupe.simulation.SimEvents;
-import io.troupe.simulation.SimLink;
+import io.troupe.osd.store.SimReplicaSet;
+import io.troupe.simulation.SimEventLoop;
+import io.troupe.simulation.SimNetworkLink;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,8 +42,9 @@ import java.util.stream.IntStream;
 /**
  * A whole cluster on one thread and one simulated clock: the real client on two or three machines
  * ({@link SimMount}), the real MRC ({@link SimMrc}) and three real OSDs or replica sets ({@link
- * SimOsd}). The seed decides the {@link Scenario}, the {@link Workload}, the {@link Faults} and the
- * fate of each message. {@link SystemCalls} checks every answer against the {@link Promises}:
+ * SimOsd}). The seed decides the {@link ClusterSimScenario}, the {@link ClusterSimWorkload}, the
+ * {@link ClusterFaultInjector} and the fate of each message. {@link CheckedSystemCalls} checks
+ * every answer against the {@link ConsistencyModel}:
  *
  * <ul>
  *   <li>Coherence: the next call through any mount sees the names, sizes and content that a call
@@ -54,7 +55,7 @@ import java.util.stream.IntStream;
  *
  * <p>{@code -Dseed=N -Dtrace=true} repeats a run and prints its calls, messages and faults.
  */
-final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
+final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
   private static final int OBJECT_BYTES = 4096;
   private static final Duration LIMIT = Duration.ofMinutes(30);
 
@@ -65,10 +66,10 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
    */
   record Counts(int calls, int errors, int fsyncs, int faults, long moments, long nanos) {}
 
-  final SimEvents events;
-  final SafetyRules rules;
-  final Scenario scenario;
-  final Promises promises;
+  final SimEventLoop events;
+  final ClusterSimSafetyRules rules;
+  final ClusterSimScenario scenario;
+  final ConsistencyModel consistencyModel;
   final DirectoryView view;
   final SimMrc mrc;
   final List<SimOsd> osds = new ArrayList<>();
@@ -78,27 +79,29 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   /** The directory of the small files. */
   final long directory;
 
-  final Workload workload;
-  final Faults faults;
+  final ClusterSimWorkload workload;
+  final ClusterFaultInjector clusterFaultInjector;
   private final List<OsdId> osdIds = new ArrayList<>();
-  private final long[] osdDownUntilNanos = new long[Scenario.OSDS];
-  private final SimLink mrcLink;
+  private final long[] osdDownUntilNanos = new long[ClusterSimScenario.OSDS];
+  private final SimNetworkLink mrcLink;
   private int calls;
   private int errors;
   private int fsyncs;
 
-  ClusterSim(long seed, SafetyRules rules) throws IOException {
-    this(seed, rules, Scenario::draw);
+  ClusterSim(long seed, ClusterSimSafetyRules rules) throws IOException {
+    this(seed, rules, ClusterSimScenario::draw);
   }
 
-  ClusterSim(long seed, SafetyRules rules, Function<SimEvents, Scenario> draw) throws IOException {
-    this.events = new SimEvents(seed);
+  ClusterSim(
+      long seed, ClusterSimSafetyRules rules, Function<SimEventLoop, ClusterSimScenario> draw)
+      throws IOException {
+    this.events = new SimEventLoop(seed);
     this.rules = rules;
     this.scenario = draw.apply(events);
-    this.promises = new Promises(events);
-    this.mrcLink = new SimLink(events);
+    this.consistencyModel = new ConsistencyModel(events);
+    this.mrcLink = new SimNetworkLink(events);
     Random disks = new Random(events.random.nextLong());
-    for (int i = 0; i < Scenario.OSDS; i++) {
+    for (int i = 0; i < ClusterSimScenario.OSDS; i++) {
       osdIds.add(i < scenario.sets() ? OsdId.ofSet(i + 1) : new OsdId(new UUID(1, i)));
       osds.add(new SimOsd(osdIds.getLast(), this, disks, rules.disabled()));
     }
@@ -115,8 +118,8 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
     for (SimMount.Kind kind : scenario.mounts()) {
       mounts.add(new SimMount(mounts.size(), kind, this));
     }
-    this.workload = new Workload(this);
-    this.faults = new Faults(this);
+    this.workload = new ClusterSimWorkload(this);
+    this.clusterFaultInjector = new ClusterFaultInjector(this);
   }
 
   private static DirectoryView viewOf(VolumePolicy policy) {
@@ -135,7 +138,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   private Result<XLocSet> place(long inode, StripingPolicy striping) {
     List<OsdId> columns =
         IntStream.range(0, striping.width())
-            .mapToObj(column -> osdIds.get(Math.floorMod(inode + column, Scenario.OSDS)))
+            .mapToObj(column -> osdIds.get(Math.floorMod(inode + column, ClusterSimScenario.OSDS)))
             .toList();
     return Result.ok(new XLocSet(1, List.of(new ReplicaLocation(striping, columns))));
   }
@@ -153,26 +156,27 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
     if (scenario.features().contains(VolumeFeature.QUOTAS)) {
       // Never reached: writers need vouchers, but EDQUOT is an error.
       Amount limit = new Amount(1L << 40, 1 << 20);
-      mrc.ask(new VolumeCommand.SetQuota(Account.VOLUME, limit, SimRefs.to(Result::orThrow)));
+      mrc.ask(new VolumeCommand.SetQuota(Account.VOLUME, limit, SimActorRefs.to(Result::orThrow)));
     }
     mounts.forEach(workload::start);
     events.runUntil(workload::isDone, LIMIT);
-    faults.stop();
+    clusterFaultInjector.stop();
     repairNetwork();
     if (events.oneIn(2)) {
       readEverything();
     }
-    faults.blackout();
+    clusterFaultInjector.blackout();
     events.runUntil(workload::isDone, LIMIT);
     readEverything();
-    promises.names.check();
-    return new Counts(calls, errors, fsyncs, faults.count(), events.moment(), events.nanos());
+    consistencyModel.names.check();
+    return new Counts(
+        calls, errors, fsyncs, clusterFaultInjector.count(), events.moment(), events.nanos());
   }
 
   private void repairNetwork() {
     mrcLink.makeReliable();
     mounts.forEach(mount -> mount.link.makeReliable());
-    osds.forEach(osd -> osd.set().ifPresent(SimSet::mendWays));
+    osds.forEach(osd -> osd.set().ifPresent(SimReplicaSet::healNetwork));
   }
 
   private void readEverything() {
@@ -184,7 +188,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   void returned(Result<?> result) {
     calls++;
     errors += result instanceof Result.Failed<?> f && f.errno() == Errno.EIO ? 1 : 0;
-    faults.afterCall();
+    clusterFaultInjector.afterCall();
   }
 
   void fsynced() {
@@ -224,7 +228,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   @Override
   public void lost() {
     events.trace("an OSD loses unsynced data");
-    promises.osdLostData();
+    consistencyModel.osdLostData();
   }
 
   // ---- the MRC
@@ -235,11 +239,11 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   }
 
   @Override
-  public void givenUp(long holder) {
+  public void holderExpired(long holder) {
     for (SimMount mount : mounts) {
       if (mount.isHolder(holder)) {
         events.trace("the MRC gives up", mount);
-        promises.givenUp(mount);
+        consistencyModel.leaseExpired(mount);
       }
     }
   }
@@ -247,21 +251,21 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   @Override
   public void evicted(long holder) {
     events.trace("the MRC evicts holder", holder);
-    mounts.stream().filter(mount -> mount.isHolder(holder)).forEach(promises::evicted);
+    mounts.stream().filter(mount -> mount.isHolder(holder)).forEach(consistencyModel::evicted);
   }
 
   @Override
   public void sessionExpired() {
-    promises.opensExpired();
+    consistencyModel.opensExpired();
   }
 
   @Override
   public void sizeRecoveryIsLate(long inode) {
-    promises.mayShowOldSize.add(inode);
+    consistencyModel.mayShowOldSize.add(inode);
   }
 
   @Override
   public void graceOver() {
-    promises.opensExpired();
+    consistencyModel.opensExpired();
   }
 }

@@ -3,7 +3,7 @@ package io.troupe.gateway.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,7 +20,8 @@ final class ClusterSimTest {
   void mountsStayCoherentAndKeepWhatWasSynced() {
     AtomicLong fsyncs = new AtomicLong();
 
-    Seeds.each(SEEDS, seed -> fsyncs.addAndGet(run(seed, SafetyRules.ALL).fsyncs()));
+    SeededSimulationRunner.each(
+        SEEDS, seed -> fsyncs.addAndGet(run(seed, ClusterSimSafetyRules.ALL).fsyncs()));
 
     assertThat(fsyncs).hasPositiveValue();
   }
@@ -28,7 +29,8 @@ final class ClusterSimTest {
   @Test
   void aSeedRepeatsItsRun() throws IOException {
     for (long seed = 1; seed <= 10; seed++) {
-      assertThat(run(seed, SafetyRules.ALL)).isEqualTo(run(seed, SafetyRules.ALL));
+      assertThat(run(seed, ClusterSimSafetyRules.ALL))
+          .isEqualTo(run(seed, ClusterSimSafetyRules.ALL));
     }
   }
 
@@ -81,23 +83,23 @@ final class ClusterSimTest {
     "RECORD_CLAIMS, SILENT_CLAIMANTS, 96",
     "REFUSE_EVICTED, SILENT_CLAIMANTS, 202"
   })
-  void detectsADisabledRule(String rule, Focus focus, int firstSeed) throws IOException {
-    SafetyRules rules = new SafetyRules(rule);
+  void detectsADisabledRule(String rule, SimScenarioFocus focus, int firstSeed) throws IOException {
+    ClusterSimSafetyRules rules = new ClusterSimSafetyRules(rule);
     Set<Long> failed = ConcurrentHashMap.newKeySet();
-    Seeds.Run withoutRule =
+    SeededSimulationRunner.Run withoutRule =
         n -> {
           failed.add(n);
           run(focus.seed(n), rules);
           failed.remove(n);
         };
 
-    assertThat(Seeds.anyFails(firstSeed, 5_000, withoutRule)).isTrue();
+    assertThat(SeededSimulationRunner.anyFails(firstSeed, 5_000, withoutRule)).isTrue();
     for (long n : failed) { // the control: only the missing rule may cause the failure
-      run(focus.seed(n), SafetyRules.ALL);
+      run(focus.seed(n), ClusterSimSafetyRules.ALL);
     }
   }
 
-  private static ClusterSim.Counts run(long seed, SafetyRules rules) throws IOException {
+  private static ClusterSim.Counts run(long seed, ClusterSimSafetyRules rules) throws IOException {
     return new ClusterSim(seed, rules).run();
   }
 }

@@ -7,14 +7,14 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.gateway.content.KeptMemory;
-import io.troupe.gateway.content.Rules;
-import io.troupe.gateway.io.BoundedIo;
+import io.troupe.gateway.content.FlushSafetyRules;
+import io.troupe.gateway.content.WriteMemoryBudget;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.io.ThrottledObjectIo;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.osd.replica.SimOsd;
-import io.troupe.osd.store.SimSet;
+import io.troupe.osd.store.SimReplicaSet;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -39,52 +39,52 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class FlushSim {
   private static final ActorRef<SessionEvent> SESSION = TestInbox.<SessionEvent>create().getRef();
   private static final int CHANGES = 40;
-  private static final int TROUBLES = 100;
+  private static final int MAX_FAULTS = 100;
   private static final int BRIEF_CHANGES = 16;
-  private static final int BRIEF_TROUBLES = 30;
+  private static final int BRIEF_MAX_FAULTS = 30;
   private static final long STUCK_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** Longer than the clients' timeout, so that no call sees two failovers. */
   private static final long BETWEEN_LOSSES_NANOS = Duration.ofSeconds(40).toNanos();
 
-  private static final int OBJECT = SimCluster.STRIPING.objectSizeBytes();
+  private static final int OBJECT = FakeSingleFileCluster.STRIPING.objectSizeBytes();
 
   private final SimTimer sim;
-  private final RealOsds cluster;
-  private final Ledger ledger = new Ledger();
+  private final SimClusterWithRealOsds cluster;
+  private final FileHistoryChecker model = new FileHistoryChecker();
   private final List<Client> clients = new ArrayList<>();
-  private final Duration patience;
+  private final Duration timeout;
   private final boolean truncates;
   private final boolean punches;
   private final boolean crashes;
   private final boolean faults;
-  private final boolean keeps;
+  private final boolean replaysWrites;
   private final long memory;
 
   /** The OSDs that are replica sets; they come first in the stripe. */
-  final List<SimSet> sets = new ArrayList<>();
+  final List<SimReplicaSet> sets = new ArrayList<>();
 
   /**
    * The only faults are losses of set members, and clients replay writes, so no call may fail. Time
    * advances only when everything waits, so that no deadline is missed by chance.
    */
-  final boolean isCalm;
+  final boolean isFailoverOnly;
 
   private long nextLossNanos;
   private final List<Throwable> failures = new ArrayList<>();
   private int opens;
-  private int troubles;
-  private int underWay;
+  private int faultCount;
+  private int inFlight;
   private long changedAtNanos;
 
   /** Selects a cheap run: fewer changes and faults, and fewer flushes while changes are stuck. */
   boolean isBrief;
 
   /** Whether OSDs also restart cleanly. */
-  boolean stops;
+  boolean hasCleanRestarts;
 
   /** Whether OSD clocks jump ahead so far that replays are refused. */
-  boolean isLate;
+  boolean expiresReplayWindow;
 
   /** Flushes that succeeded. */
   int synced;
@@ -94,31 +94,39 @@ final class FlushSim {
   /**
    * Creates a simulation.
    *
-   * @param keeps whether clients replay the writes that OSDs have lost
-   * @param ofOsds the name of an OSD rule to disable, or an empty string
+   * @param replaysWrites whether clients replay the writes that OSDs have lost
+   * @param disabledOsdRule the name of an OSD rule to disable, or an empty string
    * @param setCount the number of OSDs that are replica sets
    */
-  FlushSim(long seed, Rules rules, boolean keeps, String ofOsds, int setCount) throws IOException {
+  FlushSim(
+      long seed,
+      FlushSafetyRules rules,
+      boolean replaysWrites,
+      String disabledOsdRule,
+      int setCount)
+      throws IOException {
     sim = new SimTimer(seed);
-    cluster = new RealOsds(sim, setCount, ledger::lost, ofOsds);
+    cluster = new SimClusterWithRealOsds(sim, setCount, model::markAllAtRisk, disabledOsdRule);
     cluster.real.forEach(osd -> osd.set().ifPresent(sets::add));
-    isCalm = setCount > 0 && keeps && seed % 3 == 1 && seed % 8 != 0;
-    cluster.lossPercent = isCalm ? 0 : sim.random.nextInt(3) * 3;
-    sim.patience = isCalm ? Integer.MAX_VALUE : 30;
+    isFailoverOnly = setCount > 0 && replaysWrites && seed % 3 == 1 && seed % 8 != 0;
+    cluster.lossPercent = isFailoverOnly ? 0 : sim.random.nextInt(3) * 3;
+    sim.stepsPerTimeAdvance = isFailoverOnly ? Integer.MAX_VALUE : 30;
     cluster.slowPercent = sim.random.nextInt(3) * 10;
-    patience = Duration.ofSeconds(isCalm || sim.random.nextBoolean() ? 30 : 8);
+    timeout = Duration.ofSeconds(isFailoverOnly || sim.random.nextBoolean() ? 30 : 8);
     truncates = sim.random.nextInt(3) == 0;
     punches = seed % 4 == 2;
     crashes = sim.random.nextInt(3) > 0;
-    faults = !isCalm && sim.random.nextInt(3) == 0;
+    faults = !isFailoverOnly && sim.random.nextInt(3) == 0;
     cluster.durability =
-        !isCalm && sim.random.nextInt(3) == 0
+        !isFailoverOnly && sim.random.nextInt(3) == 0
             ? MetadataDurability.INTERVAL
             : MetadataDurability.ALWAYS;
     cluster.isShared = sim.random.nextInt(3) > 0;
-    boolean isShort = keeps && seed % 8 == 0; // some writes are then lost, and reported
-    this.keeps = keeps && !isShort && cluster.durability == MetadataDurability.ALWAYS;
-    this.memory = isShort ? 32 << 10 : this.keeps ? 1 << 20 : 0;
+    boolean isMemoryShort =
+        replaysWrites && seed % 8 == 0; // some writes are then lost, and reported
+    this.replaysWrites =
+        replaysWrites && !isMemoryShort && cluster.durability == MetadataDurability.ALWAYS;
+    this.memory = isMemoryShort ? 32 << 10 : this.replaysWrites ? 1 << 20 : 0;
     for (int i = 0; i < (cluster.isShared ? 2 : 1); i++) {
       clients.add(new Client(i, rules));
     }
@@ -130,26 +138,26 @@ final class FlushSim {
     final VolumeFileSystem fs;
     long handle;
 
-    Client(int number, Rules rules) {
+    Client(int number, FlushSafetyRules rules) {
       this.number = number;
-      Retry retry = new Retry(sim, patience);
+      Retry retry = new Retry(sim, timeout);
       fs =
           new VolumeFileSystem(
-              RealOsds.FILE.volume(),
+              SimClusterWithRealOsds.FILE.volume(),
               cluster,
               new Mrc(cluster, retry, cluster.durability),
-              new StripedIo(new BoundedIo(cluster, retry)),
+              new StripedIo(new ThrottledObjectIo(cluster, retry)),
               retry,
               SESSION,
               sim,
               rules,
-              new KeptMemory(memory, patience, sim));
+              new WriteMemoryBudget(memory, timeout, sim));
       open();
     }
 
     void open() {
       await(
-          fs.open(SimCluster.INODE, false),
+          fs.open(FakeSingleFileCluster.INODE, false),
           opened -> {
             if (opened instanceof Result.Ok<OpenedFile>(OpenedFile o)) {
               handle = o.handle();
@@ -171,75 +179,76 @@ final class FlushSim {
       }
       changedAtNanos = sim.nanos();
       if (truncates && sim.random.nextInt(3) == 0) {
-        int to = sim.random.nextInt(Ledger.UNITS);
-        Ledger.Change c = ledger.truncate(number, to);
+        int to = sim.random.nextInt(FileHistoryChecker.UNITS);
+        FileHistoryChecker.Change c = model.truncate(number, to);
         await(
-            fs.truncate(SimCluster.INODE, (long) to * Ledger.UNIT),
+            fs.truncate(FakeSingleFileCluster.INODE, (long) to * FileHistoryChecker.UNIT),
             r -> {
               if (r instanceof Result.Ok<?>) {
-                ledger.ended(c, true);
+                model.ended(c, true);
               } // a failed truncate may still be completed by the next open
               sim.soon(this::change);
             });
         return;
       }
-      int from = sim.random.nextInt(Ledger.UNITS - 1);
-      int to = Math.min(Ledger.UNITS, from + 1 + sim.random.nextInt(30));
+      int from = sim.random.nextInt(FileHistoryChecker.UNITS - 1);
+      int to = Math.min(FileHistoryChecker.UNITS, from + 1 + sim.random.nextInt(30));
       if (punches && sim.random.nextInt(3) == 0) {
         punch(from, to);
         return;
       }
-      Ledger.Change c = ledger.write(number, from, to);
-      byte[] bytes = new byte[(to - from) * Ledger.UNIT];
+      FileHistoryChecker.Change c = model.write(number, from, to);
+      byte[] bytes = new byte[(to - from) * FileHistoryChecker.UNIT];
       Arrays.fill(bytes, c.value);
       await(
-          fs.write(handle, (long) from * Ledger.UNIT, MemorySegment.ofArray(bytes), false),
+          fs.write(
+              handle, (long) from * FileHistoryChecker.UNIT, MemorySegment.ofArray(bytes), false),
           r -> {
-            ledger.ended(c, r instanceof Result.Ok<Integer>);
+            model.ended(c, r instanceof Result.Ok<Integer>);
             sim.soon(this::change);
           });
     }
 
     /** Data that other clients wrote beyond the size at the MRC may survive the punch. */
     private void punch(int from, int to) {
-      int certain = Math.clamp(cluster.size / Ledger.UNIT, from, to);
-      Ledger.Change c = ledger.punch(number, from, certain);
-      Ledger.Change behind = ledger.punch(number, certain, to);
-      long length = (long) (to - from) * Ledger.UNIT;
+      int certain = Math.clamp(cluster.size / FileHistoryChecker.UNIT, from, to);
+      FileHistoryChecker.Change c = model.punch(number, from, certain);
+      FileHistoryChecker.Change beyondEnd = model.punch(number, certain, to);
+      long length = (long) (to - from) * FileHistoryChecker.UNIT;
       await(
-          fs.punch(handle, (long) from * Ledger.UNIT, length, false),
+          fs.punch(handle, (long) from * FileHistoryChecker.UNIT, length, false),
           r -> {
-            ledger.ended(c, r instanceof Result.Ok<Done>);
-            ledger.ended(behind, false);
+            model.ended(c, r instanceof Result.Ok<Done>);
+            model.ended(beyondEnd, false);
             sim.soon(this::change);
           });
     }
 
     void flush() {
-      long begun = ledger.tick();
+      long begun = model.tick();
       // If closes sync in the background, their flush promises no durability.
       boolean closes = sim.random.nextInt(3) == 0;
-      boolean lasts = !closes || cluster.durability == MetadataDurability.ALWAYS;
+      boolean isDurable = !closes || cluster.durability == MetadataDurability.ALWAYS;
       await(
           closes ? fs.flush(handle) : fs.fsync(handle),
           r -> {
-            if (r instanceof Result.Ok<Done> && lasts) {
+            if (r instanceof Result.Ok<Done> && isDurable) {
               synced++;
-              ledger.synced(number, begun);
-              ledger.checkSize(cluster.durableSize());
+              model.synced(number, begun);
+              model.checkSize(cluster.durableSize());
             }
-            hear(r);
+            recordLoss(r);
             if (!areAllChangesBegun()) {
-              inAWhile(this::flush);
+              afterRandomDelay(this::flush);
             }
           });
     }
 
     /** Records a result that reports lost writes. */
-    void hear(Result<?> r) {
+    void recordLoss(Result<?> r) {
       if (r instanceof Result.Failed<?> f && f.detail().contains("lost writes")) {
-        assertThat(keeps && !faults && !isLate).as(f.detail()).isFalse();
-        ledger.toldLost(number);
+        assertThat(replaysWrites && !faults && !expiresReplayWindow).as(f.detail()).isFalse();
+        model.lossReportedTo(number);
       }
     }
 
@@ -247,55 +256,55 @@ final class FlushSim {
       if (areAllChangesBegun()) {
         return;
       }
-      int unit = sim.random.nextInt(Ledger.UNITS);
-      MemorySegment memory = MemorySegment.ofArray(new byte[Ledger.UNIT]);
-      long begun = ledger.tick();
+      int unit = sim.random.nextInt(FileHistoryChecker.UNITS);
+      MemorySegment memory = MemorySegment.ofArray(new byte[FileHistoryChecker.UNIT]);
+      long begun = model.tick();
       await(
-          fs.read(handle, (long) unit * Ledger.UNIT, memory),
+          fs.read(handle, (long) unit * FileHistoryChecker.UNIT, memory),
           r -> {
-            if (r instanceof Result.Ok<Integer>(Integer n) && n == Ledger.UNIT) {
-              check(unit, memory, begun, keeps ? number : Ledger.NOBODY);
+            if (r instanceof Result.Ok<Integer>(Integer n) && n == FileHistoryChecker.UNIT) {
+              check(unit, memory, begun, replaysWrites ? number : FileHistoryChecker.NO_CLIENT);
             }
-            inAWhile(this::read);
+            afterRandomDelay(this::read);
           });
     }
   }
 
   /** Delays an endless loop, so that simulated time can advance for the waiting calls. */
-  private void inAWhile(Runnable action) {
+  private void afterRandomDelay(Runnable action) {
     boolean isIdle = isBrief && sim.nanos() - changedAtNanos > STUCK_NANOS;
     sim.after(Duration.ofMillis(sim.random.nextInt(isIdle ? 3_000 : 200)), action);
   }
 
   private boolean areAllChangesBegun() {
-    return ledger.count() >= (isBrief ? BRIEF_CHANGES : CHANGES);
+    return model.count() >= (isBrief ? BRIEF_CHANGES : CHANGES);
   }
 
   private void check(int unit, MemorySegment bytes, long since, int reader) {
     byte first = bytes.get(ValueLayout.JAVA_BYTE, 0);
-    byte last = bytes.get(ValueLayout.JAVA_BYTE, Ledger.UNIT - 1);
-    ledger.check(unit, first, since, reader);
+    byte last = bytes.get(ValueLayout.JAVA_BYTE, FileHistoryChecker.UNIT - 1);
+    model.check(unit, first, since, reader);
     if (last != first) {
-      ledger.check(unit, last, since, reader);
+      model.check(unit, last, since, reader);
     }
   }
 
   /** Runs a continuation, and checks that a failure is EIO or ENOSPC. */
   private <T> void await(CompletionStage<Result<T>> stage, Consumer<Result<T>> then) {
-    underWay++;
-    if (isCalm && sim.random.nextInt(3) == 0) {
-      inSomeSteps(sim.random.nextInt(8), this::befallCalmly);
+    inFlight++;
+    if (isFailoverOnly && sim.random.nextInt(3) == 0) {
+      inSomeSteps(sim.random.nextInt(8), this::injectFailover);
     }
     var unused =
         stage.whenComplete(
             (result, failure) -> {
-              underWay--;
+              inFlight--;
               try {
                 if (failure != null) {
                   throw new AssertionError(failure);
                 }
                 if (result instanceof Result.Failed<T>(Errno errno, String detail)) {
-                  if (isCalm || (errno != Errno.EIO && errno != Errno.ENOSPC)) {
+                  if (isFailoverOnly || (errno != Errno.EIO && errno != Errno.ENOSPC)) {
                     throw new AssertionError("a call failed with " + errno + ": " + detail);
                   }
                 }
@@ -308,13 +317,13 @@ final class FlushSim {
 
   // ---- faults
 
-  private void befall() {
-    if (areAllChangesBegun() || ++troubles > (isBrief ? BRIEF_TROUBLES : TROUBLES)) {
+  private void injectFault() {
+    if (areAllChangesBegun() || ++faultCount > (isBrief ? BRIEF_MAX_FAULTS : MAX_FAULTS)) {
       return;
     }
     clients.get(sim.random.nextInt(clients.size())).fs.report();
     SimOsd osd = anyOsd();
-    osd.set().ifPresent(this::befallSet);
+    osd.set().ifPresent(this::injectSetFault);
     int what = sim.random.nextInt(24);
     if (crashes && what < 4) {
       if (what < 3) {
@@ -331,43 +340,43 @@ final class FlushSim {
     } else if (what == 5) {
       cluster.restartMrc();
     } else if (what == 6) {
-      osd.end();
+      osd.passivateAll();
     } else if (faults && what == 7) {
       osd.failSoon();
     } else if (faults && what == 8) {
       osd.fill();
       sim.after(Duration.ofSeconds(sim.random.nextInt(60)), osd::heal);
     } else if (faults && what == 9) {
-      osd.standStill(true);
-      sim.after(Duration.ofSeconds(sim.random.nextInt(60)), () -> osd.standStill(false));
+      osd.setHung(true);
+      sim.after(Duration.ofSeconds(sim.random.nextInt(60)), () -> osd.setHung(false));
     } else if (faults && what == 10) {
-      cluster.isMrcAway = true;
-      sim.after(Duration.ofSeconds(sim.random.nextInt(60)), () -> cluster.isMrcAway = false);
-    } else if (stops && (what == 11 || what == 12)) {
+      cluster.isMrcOffline = true;
+      sim.after(Duration.ofSeconds(sim.random.nextInt(60)), () -> cluster.isMrcOffline = false);
+    } else if (hasCleanRestarts && (what == 11 || what == 12)) {
       osd.restart();
-    } else if (isLate && what == 13) {
-      osd.pass(Duration.ofMinutes(11));
+    } else if (expiresReplayWindow && what == 13) {
+      osd.advanceTime(Duration.ofMinutes(11));
     }
-    sim.after(Duration.ofMillis(sim.random.nextInt(100)), this::befall);
+    sim.after(Duration.ofMillis(sim.random.nextInt(100)), this::injectFault);
   }
 
   /** Picks an OSD, preferring replica sets. */
   private SimOsd anyOsd() {
-    boolean isSet = !sets.isEmpty() && (isCalm || sim.random.nextBoolean());
+    boolean isSet = !sets.isEmpty() && (isFailoverOnly || sim.random.nextBoolean());
     return cluster.real.get(sim.random.nextInt(isSet ? sets.size() : cluster.real.size()));
   }
 
-  private void befallSet(SimSet set) {
+  private void injectSetFault(SimReplicaSet set) {
     int what = sim.random.nextInt(24);
     if (what < 6) {
-      set.troubleMember();
+      set.injectMemberFault();
     } else if (crashes && what == 6) {
       set.losePowerSoon();
     }
   }
 
   /** Fails a member of a set while a call is in flight. */
-  private void befallCalmly() {
+  private void injectFailover() {
     if (areAllChangesBegun()) {
       return;
     }
@@ -376,7 +385,7 @@ final class FlushSim {
       nextLossNanos = sim.nanos() + BETWEEN_LOSSES_NANOS;
       osd.losePower();
     } else if (sim.random.nextInt(3) == 0) {
-      osd.set().orElseThrow().troubleMember();
+      osd.set().orElseThrow().injectMemberFault();
     }
   }
 
@@ -386,25 +395,28 @@ final class FlushSim {
 
   /** Checks the data on the OSDs, bypassing the clients. */
   private void checkContent(boolean all) {
-    long now = ledger.tick();
-    for (int object = 0; object * OBJECT < Ledger.UNITS * Ledger.UNIT; object++) {
+    long now = model.tick();
+    for (int object = 0;
+        object * OBJECT < FileHistoryChecker.UNITS * FileHistoryChecker.UNIT;
+        object++) {
       Optional<byte[]> content = cluster.content(object);
       if (all) {
         assertThat(content).as("object %d", object).isPresent();
       }
       if (content.isPresent()) {
         MemorySegment bytes = MemorySegment.ofArray(content.get());
-        for (int at = 0; at < OBJECT; at += Ledger.UNIT) {
-          int unit = (object * OBJECT + at) / Ledger.UNIT;
-          check(unit, bytes.asSlice(at, Ledger.UNIT), now, Ledger.NOBODY);
+        for (int at = 0; at < OBJECT; at += FileHistoryChecker.UNIT) {
+          int unit = (object * OBJECT + at) / FileHistoryChecker.UNIT;
+          check(
+              unit, bytes.asSlice(at, FileHistoryChecker.UNIT), now, FileHistoryChecker.NO_CLIENT);
         }
       }
     }
   }
 
   void run() {
-    if (!isCalm) {
-      sim.soon(this::befall);
+    if (!isFailoverOnly) {
+      sim.soon(this::injectFault);
     }
     settle();
     recoverAndCheck();
@@ -415,12 +427,12 @@ final class FlushSim {
     while (opens < clients.size() && sim.step()) {
       steps++;
     }
-    cluster.isMrcAway = true;
+    cluster.isMrcOffline = true;
     settle();
     clients.forEach(Client::flush);
     settle();
 
-    cluster.isMrcAway = false;
+    cluster.isMrcOffline = false;
     clients.forEach(Client::flush);
     settle();
     recoverAndCheck();
@@ -428,56 +440,56 @@ final class FlushSim {
 
   private void recoverAndCheck() {
     cluster.lossPercent = 0;
-    cluster.isMrcAway = false;
-    sets.forEach(SimSet::mendWays);
+    cluster.isMrcOffline = false;
+    sets.forEach(SimReplicaSet::healNetwork);
     for (SimOsd osd : cluster.real) {
       osd.heal();
-      osd.standStill(false);
+      osd.setHung(false);
     }
     settle();
     for (Client c : clients) {
-      await(c.fs.release(c.handle), c::hear);
+      await(c.fs.release(c.handle), c::recordLoss);
       c.fs.close();
     }
     settle();
     for (int i = 0; i < 4; i++) {
-      sim.pass(Duration.ofSeconds(1));
+      sim.advance(Duration.ofSeconds(1));
       clients.forEach(c -> c.fs.report());
       settle();
     }
     assertThat(clients).allMatch(c -> c.fs.isDone());
-    ledger.checkNothingBehind(cluster.size);
+    model.checkMaxSize(cluster.size);
     checkEnd();
-    if (keeps) {
-      ledger.madeUp();
+    if (replaysWrites) {
+      model.clearRisk();
       checkContent(true);
     }
     settle();
-    sets.forEach(SimSet::loseAllDisksButOne);
+    sets.forEach(SimReplicaSet::loseAllDisksButOne);
     cluster.real.forEach(SimOsd::losePower);
     checkContent(true);
   }
 
   /** Checks that a write or a truncate explains the file's last unit. */
   private void checkEnd() {
-    long last = cluster.size - Ledger.UNIT;
+    long last = cluster.size - FileHistoryChecker.UNIT;
     if (last >= 0) {
       cluster
           .content(last / OBJECT)
-          .ifPresent(bytes -> ledger.checkEnd(cluster.size, bytes[(int) (last % OBJECT)]));
+          .ifPresent(bytes -> model.checkEnd(cluster.size, bytes[(int) (last % OBJECT)]));
     }
   }
 
   /** Runs until no event is left, and checks that all calls have returned. */
   private void settle() {
-    for (int most = steps + 200_000; sim.step(); steps++) {
-      if (steps >= most) {
+    for (int maxSteps = steps + 200_000; sim.step(); steps++) {
+      if (steps >= maxSteps) {
         throw new AssertionError("it goes on for ever");
       }
       if (!failures.isEmpty()) {
         throw new AssertionError(failures.getFirst());
       }
     }
-    assertThat(underWay).as("somebody waits for ever").isZero();
+    assertThat(inFlight).as("somebody waits for ever").isZero();
   }
 }

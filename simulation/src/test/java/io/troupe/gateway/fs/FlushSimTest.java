@@ -2,9 +2,9 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.gateway.content.Rules;
-import io.troupe.osd.store.SimSet;
-import io.troupe.testkit.Seeds;
+import io.troupe.gateway.content.FlushSafetyRules;
+import io.troupe.osd.store.SimReplicaSet;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.util.EnumMap;
 import java.util.Map;
@@ -29,27 +29,27 @@ final class FlushSimTest {
 
   private static final long SEEDS_WITHOUT_A_RULE = 5_000;
 
-  private static final int ALL_OSDS = SimCluster.STRIPING.width();
+  private static final int ALL_OSDS = FakeSingleFileCluster.STRIPING.width();
 
   @Test
-  void whatWasSyncedIsThereWhateverHappens() {
+  void syncedDataSurvivesAllFaults() {
     run(SEEDS_OF_ONE_COPY, false);
   }
 
   @Test
-  void whatWasSyncedIsThereWhateverHappensToSets() {
+  void syncedDataSurvivesAllReplicaSetFaults() {
     run(SEEDS_OF_SETS, true);
   }
 
   private static void run(long seeds, boolean hasSets) {
     Totals totals = new Totals();
-    Seeds.each(
+    SeededSimulationRunner.each(
         seeds,
         seed -> {
           int sets = !hasSets ? 0 : seed % 7 == 0 ? ALL_OSDS : 1;
-          FlushSim sim = new FlushSim(seed, Rules.ALL, seed % 2 == 0, "", sets);
-          sim.stops = true;
-          sim.isLate = seed % 3 == 0;
+          FlushSim sim = new FlushSim(seed, FlushSafetyRules.ALL, seed % 2 == 0, "", sets);
+          sim.hasCleanRestarts = true;
+          sim.expiresReplayWindow = seed % 3 == 0;
           sim.isBrief = seed % SEEDS_PER_LONG_RUN != 0;
           sim.run();
           totals.add(sim);
@@ -59,24 +59,24 @@ final class FlushSimTest {
         hasSets ? "sets" : "one copy", totals.runs, totals.steps, totals.synced);
     if (hasSets) {
       System.out.printf(
-          "sets: %s, %,d seeds in which no call may fail%n", totals.ofSets, totals.calm);
+          "sets: %s, %,d seeds in which no call may fail%n", totals.ofSets, totals.failoverOnly);
     }
     assertThat(totals.synced).isGreaterThan(2 * totals.runs);
   }
 
   private static final class Totals {
-    final Map<SimSet.Event, Integer> ofSets = new EnumMap<>(SimSet.Event.class);
+    final Map<SimReplicaSet.Event, Integer> ofSets = new EnumMap<>(SimReplicaSet.Event.class);
     long runs;
-    long calm;
+    long failoverOnly;
     long steps;
     long synced;
 
     synchronized void add(FlushSim sim) {
       runs++;
-      calm += sim.isCalm ? 1 : 0;
+      failoverOnly += sim.isFailoverOnly ? 1 : 0;
       steps += sim.steps;
       synced += sim.synced;
-      for (SimSet.Event event : SimSet.Event.values()) {
+      for (SimReplicaSet.Event event : SimReplicaSet.Event.values()) {
         sim.sets.forEach(set -> ofSets.merge(event, set.count(event), Integer::sum));
       }
     }
@@ -84,8 +84,8 @@ final class FlushSimTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LOG_UNSYNCED_WRITES")
-  void aRuleThatIsLeftOutIsMissed(Rules.Rule rule) {
-    requireMissed(rule.name(), knownToFail(rule), seed -> without(rule, seed, 0).run());
+  void detectsADisabledClientRule(FlushSafetyRules.Rule rule) {
+    assertDetected(rule.name(), knownToFail(rule), seed -> without(rule, seed, 0).run());
   }
 
   /**
@@ -102,53 +102,65 @@ final class FlushSimTest {
     "FLUSH_IN_TURN, 84",
     "SYNC_REWRITES, 761"
   })
-  void aRuleOfClientsThatIsLeftOutIsMissedOverSets(Rules.Rule rule, long first) throws IOException {
-    new FlushSim(first, Rules.ALL, rule == Rules.Rule.SYNC_REWRITES, "", ALL_OSDS).run();
+  void detectsADisabledClientRuleWithReplicaSets(FlushSafetyRules.Rule rule, long first)
+      throws IOException {
+    new FlushSim(
+            first, FlushSafetyRules.ALL, rule == FlushSafetyRules.Rule.SYNC_REWRITES, "", ALL_OSDS)
+        .run();
 
-    requireMissed(rule.name(), first, seed -> without(rule, seed, ALL_OSDS).run());
+    assertDetected(rule.name(), first, seed -> without(rule, seed, ALL_OSDS).run());
   }
 
   @Test
   void aSizeIsReportedAgainAfterAnMrcOutageOverSets() {
     int seeds = 20;
 
-    Seeds.Run correct =
-        seed -> new FlushSim(seed, Rules.ALL, false, "", ALL_OSDS).runWithMrcOutage();
-    Seeds.Run faulty = seed -> without(Rules.Rule.REPORT_AGAIN, seed, ALL_OSDS).runWithMrcOutage();
+    SeededSimulationRunner.Run correct =
+        seed -> new FlushSim(seed, FlushSafetyRules.ALL, false, "", ALL_OSDS).runWithMrcOutage();
+    SeededSimulationRunner.Run faulty =
+        seed -> without(FlushSafetyRules.Rule.REPORT_AGAIN, seed, ALL_OSDS).runWithMrcOutage();
 
-    assertThat(Seeds.anyFails(seeds, correct)).as("with all rules").isFalse();
-    assertThat(Seeds.anyFails(seeds, faulty)).as("without REPORT_AGAIN").isTrue();
+    assertThat(SeededSimulationRunner.anyFails(seeds, correct)).as("with all rules").isFalse();
+    assertThat(SeededSimulationRunner.anyFails(seeds, faulty)).as("without REPORT_AGAIN").isTrue();
   }
 
-  private static FlushSim without(Rules.Rule rule, long seed, int sets) throws IOException {
-    return new FlushSim(seed, Rules.without(rule), rule == Rules.Rule.SYNC_REWRITES, "", sets);
+  private static FlushSim without(FlushSafetyRules.Rule rule, long seed, int sets)
+      throws IOException {
+    return new FlushSim(
+        seed,
+        FlushSafetyRules.without(rule),
+        rule == FlushSafetyRules.Rule.SYNC_REWRITES,
+        "",
+        sets);
   }
 
   /** Disables the rules by which an OSD keeps a replay from overwriting newer data. */
   @ParameterizedTest
   @ValueSource(strings = {"KEEP_NEWER", "FIRST_TIME_COUNTS", "KEEP_CUTS"})
-  void oldBytesComeOverNewerOnesWhereAnOsdLeavesARuleOut(String rule) {
-    requireMissed(rule, 1, seed -> new FlushSim(seed, Rules.ALL, true, rule, 0).run());
+  void detectsADisabledReplayOrderRule(String rule) {
+    assertDetected(rule, 1, seed -> new FlushSim(seed, FlushSafetyRules.ALL, true, rule, 0).run());
   }
 
   @ParameterizedTest
-  @EnumSource(SimSet.Rule.class)
-  void aRuleOfSetsThatIsLeftOutIsMissed(SimSet.Rule rule) throws IOException {
-    long first = rule == SimSet.Rule.LEAVE_WHEN_FILLED ? 173 : 2;
-    new FlushSim(first, Rules.ALL, true, "", 1).run();
+  @EnumSource(SimReplicaSet.Rule.class)
+  void detectsADisabledReplicaSetRule(SimReplicaSet.Rule rule) throws IOException {
+    long first = rule == SimReplicaSet.Rule.LEAVE_WHEN_FILLED ? 173 : 2;
+    new FlushSim(first, FlushSafetyRules.ALL, true, "", 1).run();
 
-    requireMissed(
-        rule.name(), first, seed -> new FlushSim(seed, Rules.ALL, true, rule.name(), 1).run());
+    assertDetected(
+        rule.name(),
+        first,
+        seed -> new FlushSim(seed, FlushSafetyRules.ALL, true, rule.name(), 1).run());
   }
 
-  private static void requireMissed(String rule, long firstSeed, Seeds.Run run) {
-    assertThat(Seeds.anyFails(firstSeed, SEEDS_WITHOUT_A_RULE, run))
+  private static void assertDetected(String rule, long firstSeed, SeededSimulationRunner.Run run) {
+    assertThat(SeededSimulationRunner.anyFails(firstSeed, SEEDS_WITHOUT_A_RULE, run))
         .as("without the rule: " + rule)
         .isTrue();
   }
 
   /** Returns the first seed to try, since only one in hundreds or thousands detects the fault. */
-  private static long knownToFail(Rules.Rule rule) {
+  private static long knownToFail(FlushSafetyRules.Rule rule) {
     return switch (rule) {
       case COMPARE_INCARNATIONS -> 9;
       case SYNC_AGAIN -> 895;

@@ -3,7 +3,7 @@ package io.troupe.gateway.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Result;
-import io.troupe.simulation.SimEvents;
+import io.troupe.simulation.SimEventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 final class SessionSim {
   private static final int FAULTS = 8;
 
-  private final SessionRun run;
-  private final SimEvents events;
+  private final ScriptedClusterSim run;
+  private final SimEventLoop events;
   private final boolean hasLongFaults;
   private final List<String> violations = new ArrayList<>();
   private int turns;
@@ -27,7 +27,7 @@ final class SessionSim {
   private int running;
   private boolean isOver;
 
-  SessionSim(SessionRun run) {
+  SessionSim(ScriptedClusterSim run) {
     this.run = run;
     this.events = run.cluster.events;
     this.hasLongFaults = !events.oneIn(3);
@@ -84,7 +84,7 @@ final class SessionSim {
         });
   }
 
-  private void lock(SessionRun.File file) {
+  private void lock(ScriptedClusterSim.File file) {
     then(
         file.lock(0, !events.oneIn(4)),
         locked -> {
@@ -100,7 +100,7 @@ final class SessionSim {
         });
   }
 
-  private void begin(SessionRun.File file, int turnsAtGrant) {
+  private void begin(ScriptedClusterSim.File file, int turnsAtGrant) {
     if (turns == turnsAtGrant) {
       write(file, ++turns);
     } else {
@@ -109,7 +109,7 @@ final class SessionSim {
     }
   }
 
-  private void write(SessionRun.File file, int turn) {
+  private void write(ScriptedClusterSim.File file, int turn) {
     boolean isOwner = turn == turns;
     then(
         file.write(turn),
@@ -123,7 +123,7 @@ final class SessionSim {
                 }));
   }
 
-  private void read(SessionRun.File file, int turn) {
+  private void read(ScriptedClusterSim.File file, int turn) {
     boolean isOwner = turn == turns;
     then(
         file.fsync()
@@ -143,7 +143,7 @@ final class SessionSim {
                 }));
   }
 
-  private void continueOrUnlock(SessionRun.File file, int turn) {
+  private void continueOrUnlock(ScriptedClusterSim.File file, int turn) {
     if (!events.oneIn(3)) {
       write(file, turn);
       return;
@@ -156,7 +156,7 @@ final class SessionSim {
     }
   }
 
-  private void next(SessionRun.File file, Result<?> result, Runnable step) {
+  private void next(ScriptedClusterSim.File file, Result<?> result, Runnable step) {
     if (result instanceof Result.Failed<?> f) {
       check(hasLongFaults || !f.detail().contains("revoked"), file, "has lost its lock");
       owners--;
@@ -166,11 +166,11 @@ final class SessionSim {
     }
   }
 
-  private void close(SessionRun.File file) {
+  private void close(ScriptedClusterSim.File file) {
     then(file.close(), done -> events.within(20_000, () -> open(file.mount)));
   }
 
-  private void check(boolean holds, SessionRun.File file, String otherwise) {
+  private void check(boolean holds, ScriptedClusterSim.File file, String otherwise) {
     if (!holds) {
       violations.add(file.mount + " " + otherwise + " at " + Duration.ofNanos(events.nanos()));
     }

@@ -8,8 +8,8 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.session.SessionLease;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.volume.SimRefs;
-import io.troupe.testkit.Seeds;
+import io.troupe.mrc.volume.SimActorRefs;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -20,11 +20,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Durable sessions, with the real client, MRC and OSDs in simulated time. */
 final class SessionSimTest {
-  private final SessionRun run;
-  private final SessionRun.File mine;
+  private final ScriptedClusterSim run;
+  private final ScriptedClusterSim.File mine;
 
   SessionSimTest() throws IOException {
-    run = new SessionRun(1, true);
+    run = new ScriptedClusterSim(1, true);
     mine = run.open(run.first);
     mine.store(1);
   }
@@ -107,7 +107,7 @@ final class SessionSimTest {
     run.first.link.cutUntil(run.in(1));
     run.await(mine.write(2)).orThrow();
     leave(how, 150);
-    SessionRun.File theirs = run.open(run.second);
+    ScriptedClusterSim.File theirs = run.open(run.second);
     run.await(theirs.lock(0, true)).orThrow();
     assertThat(run.await(theirs.read())).isEqualTo(Result.ok(1));
     run.await(theirs.close());
@@ -122,7 +122,7 @@ final class SessionSimTest {
 
     var unused = run.call(run.first, fs -> fs.flush(mine.handle)); // close(2) gets the last error
     run.await(mine.close());
-    SessionRun.File again = run.open(run.first);
+    ScriptedClusterSim.File again = run.open(run.first);
     again.tryLock(0).orThrow();
     assertThat(run.await(again.read())).isEqualTo(Result.ok(1));
     again.store(4);
@@ -150,7 +150,7 @@ final class SessionSimTest {
   @Test
   void aLockOnAnotherRangeRevokesNothing() {
     mine.tryLock(0).orThrow();
-    SessionRun.File theirs = run.open(run.second);
+    ScriptedClusterSim.File theirs = run.open(run.second);
     theirs.tryLock(1).orThrow();
     leave(Absence.SLEEP, 100);
     run.pass(80);
@@ -164,7 +164,7 @@ final class SessionSimTest {
   void aNonBlockingRequestIsRefusedDuringTheGraceAndGrantedAfterIt() {
     mine.tryLock(0).orThrow();
     run.first.losePower(1, () -> {});
-    SessionRun.File theirs = run.open(run.second);
+    ScriptedClusterSim.File theirs = run.open(run.second);
 
     assertFails(Errno.EAGAIN, theirs.tryLock(0));
     run.pass(60);
@@ -187,7 +187,7 @@ final class SessionSimTest {
   @Test
   void locksDoNotWaitForTheReopenGrace() {
     mine.tryLock(0).orThrow();
-    SessionRun.File theirs = run.open(run.second);
+    ScriptedClusterSim.File theirs = run.open(run.second);
     theirs.tryLock(1).orThrow();
 
     run.restartMrc();
@@ -199,12 +199,12 @@ final class SessionSimTest {
 
   @Test
   void aCloseFromBeforeAnMrcRestartReleasesNoLaterLock() {
-    SessionRun.File theirs = run.open(run.second);
+    ScriptedClusterSim.File theirs = run.open(run.second);
     theirs.tryLock(1).orThrow();
     run.cluster.mrc.rewriteRequests(
         c ->
             c instanceof VolumeCommand.CloseFiles
-                ? new VolumeCommand.Sync(SimRefs.to(r -> {}))
+                ? new VolumeCommand.Sync(SimActorRefs.to(r -> {}))
                 : c);
     mine.tryLock(0).orThrow();
     run.await(mine.close());
@@ -223,7 +223,7 @@ final class SessionSimTest {
   @Test
   void aCleanEndReleasesEverythingAtOnce() {
     mine.tryLock(0).orThrow();
-    SessionRun.File theirs = run.open(run.second);
+    ScriptedClusterSim.File theirs = run.open(run.second);
     unlink();
 
     run.call(run.first, VolumeFileSystem::endSession).orThrow();
@@ -285,7 +285,8 @@ final class SessionSimTest {
 
   @Test
   void aLockHasOneOwnerWhateverFails() {
-    Seeds.each(400, seed -> new SessionSim(new SessionRun(seed, seed % 2 == 0)).run());
+    SeededSimulationRunner.each(
+        400, seed -> new SessionSim(new ScriptedClusterSim(seed, seed % 2 == 0)).run());
   }
 
   /** The safety rules, each disabled by falsifying the renewals. */
@@ -299,10 +300,10 @@ final class SessionSimTest {
   @EnumSource
   void aDisabledRuleIsDetected(Rule rule) {
     assertThat(
-            Seeds.anyFails(
+            SeededSimulationRunner.anyFails(
                 200,
                 seed -> {
-                  SessionRun faulty = new SessionRun(seed, true);
+                  ScriptedClusterSim faulty = new ScriptedClusterSim(seed, true);
                   faulty.cluster.mrc.rewriteRequests(
                       c ->
                           c instanceof VolumeCommand.RenewSession r ? without(rule, faulty, r) : c);
@@ -312,13 +313,13 @@ final class SessionSimTest {
   }
 
   private static VolumeCommand.Asked without(
-      Rule rule, SessionRun faulty, VolumeCommand.RenewSession c) {
+      Rule rule, ScriptedClusterSim faulty, VolumeCommand.RenewSession c) {
     UnaryOperator<SessionLease> falsify =
         l -> {
           if (rule == Rule.RESERVE_UNTIL_REPORTED && c.reportedEpoch() != l.epoch()) {
             faulty.cluster.mrc.ask(
                 new VolumeCommand.RenewSession(
-                    c.id(), c.session(), c.host(), List.of(), l.epoch(), SimRefs.to(r -> {})));
+                    c.id(), c.session(), c.host(), List.of(), l.epoch(), SimActorRefs.to(r -> {})));
           }
           return new SessionLease(
               l.incarnation(),
@@ -333,6 +334,6 @@ final class SessionSimTest {
         c.host(),
         c.verify(),
         c.reportedEpoch(),
-        SimRefs.to(reply -> c.replyTo().tell(reply.map(falsify))));
+        SimActorRefs.to(reply -> c.replyTo().tell(reply.map(falsify))));
   }
 }

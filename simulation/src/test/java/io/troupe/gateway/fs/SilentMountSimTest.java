@@ -40,8 +40,8 @@ final class SilentMountSimTest {
   /** The first mount has buffered the creation of two files. */
   SilentMountSimTest() throws IOException {
     List<SimMount.Kind> mounts = List.of(SimMount.Kind.DEFERRING, SimMount.Kind.STRICT);
-    Scenario quiet =
-        new Scenario(
+    ClusterSimScenario quiet =
+        new ClusterSimScenario(
             MetadataDurability.INTERVAL,
             Set.of(),
             1,
@@ -56,7 +56,7 @@ final class SilentMountSimTest {
             List.of(),
             List.of(),
             1);
-    cluster = new ClusterSim(1, SafetyRules.ALL, events -> quiet);
+    cluster = new ClusterSim(1, ClusterSimSafetyRules.ALL, events -> quiet);
     cluster.mrc.setClaimTimeout(Duration.ofSeconds(30));
     cluster.mrc.setTickDelay(Duration.ofMillis(500)); // as with Pekko's scheduler
     cluster.startServers();
@@ -122,7 +122,7 @@ final class SilentMountSimTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void othersWaitForWhatItHasClaimed(boolean restarts) {
+  void othersWaitForItsExclusiveDelegations(boolean restarts) {
     silent.link.cutUntil(in(25));
     restartMrcIf(restarts);
 
@@ -175,7 +175,7 @@ final class SilentMountSimTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anIdleMountCostsOthersOneTerm(boolean restarts) {
+  void anIdleMountDelaysOthersByOneLease(boolean restarts) {
     pass(4);
     silent.pauseUntil(in(600));
     restartMrcIf(restarts);

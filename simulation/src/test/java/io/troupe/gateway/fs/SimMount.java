@@ -6,20 +6,20 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.gateway.content.KeptMemory;
+import io.troupe.gateway.content.WriteMemoryBudget;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.delegation.OuterCache;
-import io.troupe.gateway.io.BoundedIo;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.io.ThrottledObjectIo;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.succession.Memo;
 import io.troupe.gateway.succession.Succession;
-import io.troupe.mrc.volume.MemoryShelf;
+import io.troupe.mrc.volume.InMemoryBacklogStore;
+import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.mrc.volume.SimMrc;
-import io.troupe.mrc.volume.SimRefs;
-import io.troupe.simulation.SimEvents;
-import io.troupe.simulation.SimLink;
+import io.troupe.simulation.SimEventLoop;
+import io.troupe.simulation.SimNetworkLink;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -63,19 +63,19 @@ final class SimMount implements OuterCache {
 
   final int number;
   final Kind kind;
-  final SimLink link;
+  final SimNetworkLink link;
 
   /** By inode, the locks that the next process inherits. */
   final Map<Long, List<Lock>> locks = new LinkedHashMap<>();
 
   private final ClusterSim cluster;
-  private final SimEvents events;
+  private final SimEventLoop events;
   private final List<Request<?>> requests = new ArrayList<>();
   private final Map<Long, Succession.Inherited> handles = new LinkedHashMap<>();
   private final Map<Long, Cached> attributes = new HashMap<>();
   private MemoryUnsyncedLog unsynced = new MemoryUnsyncedLog();
-  private MemoryShelf shelf = new MemoryShelf();
-  private MemoryJournals journals = new MemoryJournals();
+  private InMemoryBacklogStore backlogStore = new InMemoryBacklogStore();
+  private MemoryJournalStore journals = new MemoryJournalStore();
 
   /** The process that serves the kernel's requests, or that served them last. */
   private Client server;
@@ -94,18 +94,19 @@ final class SimMount implements OuterCache {
     this.kind = kind;
     this.cluster = cluster;
     this.events = cluster.events;
-    this.link = new SimLink(events);
+    this.link = new SimNetworkLink(events);
     this.server = new Client();
   }
 
   /** One process of the client. */
   private final class Client {
-    final SimPorts ports = new SimPorts(cluster, link);
+    final SimClientTransport ports = new SimClientTransport(cluster, link);
     final ActorRef<SessionEvent> session =
-        SimRefs.session(
-            "mount-" + number + "-" + ++processes, event -> ports.receive(() -> heard(event)));
-    final HolderSetup holder =
-        new HolderSetup(
+        SimActorRefs.session(
+            "mount-" + number + "-" + ++processes,
+            event -> ports.receive(() -> onSessionEvent(event)));
+    final DelegationClientSetup holder =
+        new DelegationClientSetup(
             events.random.nextLong() | 1, cluster.rules.ofHolders(), cluster.rules.ofWriteBack());
     final VolumeFileSystem fs;
 
@@ -117,30 +118,30 @@ final class SimMount implements OuterCache {
               VOLUME,
               ports,
               mrc.of(VOLUME),
-              new StripedIo(new BoundedIo(ports.batchingIo(), retry)),
+              new StripedIo(new ThrottledObjectIo(ports.batchingIo(), retry)),
               retry,
               session,
               events,
               cluster.rules.ofContent(),
-              new KeptMemory(cluster.scenario.unsyncedMemoryBytes(), CONTENT_TIMEOUT, ports),
+              new WriteMemoryBudget(cluster.scenario.unsyncedMemoryBytes(), CONTENT_TIMEOUT, ports),
               holder);
       if (kind != Kind.CLOSE_TO_OPEN) {
         fs.offerDelegations();
-        fs.keepBacklogsIn(shelf, kind == Kind.DEFERRING);
+        fs.keepBacklogsIn(backlogStore, kind == Kind.DEFERRING);
         fs.keepWritesIn(journals, true);
         fs.delegations().takeFor(SimMount.this);
       }
       if (kind == Kind.DEFERRING && cluster.scenario.defersAtOnce()) {
-        succession().backlogs().begin(shelf, 0);
+        takeover().metadataWriteBack().enable(backlogStore, 0);
       }
       if (kind != Kind.CLOSE_TO_OPEN) { // a Java client has no successor
-        succession().logUnsyncedIn(unsynced, List.copyOf(handles.values()));
+        takeover().logUnsyncedIn(unsynced, List.copyOf(handles.values()));
       }
-      succession().onRollback(SimMount.this::rollBack);
+      takeover().onRollback(SimMount.this::rollBack);
       ports.after(REPORT_INTERVAL, this::report);
     }
 
-    private void heard(SessionEvent event) {
+    private void onSessionEvent(SessionEvent event) {
       events.trace(SimMount.this, "hears", event);
       fs.heard(event);
     }
@@ -150,8 +151,8 @@ final class SimMount implements OuterCache {
       ports.after(REPORT_INTERVAL, this::report);
     }
 
-    TakeOver succession() {
-      return (TakeOver) fs.succession().orElseThrow();
+    VolumeTakeover takeover() {
+      return (VolumeTakeover) fs.succession().orElseThrow();
     }
 
     void die() {
@@ -265,7 +266,7 @@ final class SimMount implements OuterCache {
 
   void written(long handle) {
     Succession.Inherited known = handles.get(handle);
-    Optional<Succession.Written> written = server.succession().written(handle);
+    Optional<Succession.Written> written = server.takeover().written(handle);
     if (known != null && written.isPresent()) {
       handles.put(handle, new Succession.Inherited(handle, known.inode(), written));
     }
@@ -389,13 +390,13 @@ final class SimMount implements OuterCache {
     next.ports.beforeEndTerm =
         () -> {
           // Writes that missed an OSD during the takeover are sent as after an eviction.
-          if (next.succession().recovery().hasUnsent()) {
-            cluster.promises.givenUp(this);
+          if (next.takeover().recovery().hasUnsent()) {
+            cluster.consistencyModel.leaseExpired(this);
           }
         };
     var unused =
-        next.succession()
-            .takeOverAsync(server.succession().identity(), List.copyOf(handles.values()), locks)
+        next.takeover()
+            .takeOverAsync(server.takeover().identity(), List.copyOf(handles.values()), locks)
             .whenComplete(
                 (result, failure) ->
                     next.ports.soon(
@@ -422,7 +423,7 @@ final class SimMount implements OuterCache {
   void mountAgain() {
     server.die();
     server = new Client();
-    var unused = server.succession().backlogs().recover(shelf, OptionalLong.empty());
+    var unused = server.takeover().metadataWriteBack().recover(backlogStore, OptionalLong.empty());
   }
 
   /** The machine dies with its programs. It is mounted again within that time. */
@@ -438,8 +439,8 @@ final class SimMount implements OuterCache {
     locks.clear();
     attributes.clear();
     unsynced = new MemoryUnsyncedLog();
-    shelf = new MemoryShelf();
-    journals = new MemoryJournals();
+    backlogStore = new InMemoryBacklogStore();
+    journals = new MemoryJournalStore();
     within(
         millis,
         () -> {

@@ -14,7 +14,7 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.volume.SimRefs;
+import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.osd.replica.SimOsd;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -44,11 +44,11 @@ final class SizeMarkSimTest {
 
     Run(MetadataDurability durability) throws IOException {
       List<SimMount.Kind> mounts = List.of(SimMount.Kind.DEFERRING, SimMount.Kind.DEFERRING);
-      Scenario quiet =
-          new Scenario(
+      ClusterSimScenario quiet =
+          new ClusterSimScenario(
               durability,
               Set.of(),
-              Scenario.OSDS,
+              ClusterSimScenario.OSDS,
               0,
               1 << 20,
               mounts,
@@ -60,7 +60,7 @@ final class SizeMarkSimTest {
               List.of(),
               List.of(),
               1);
-      cluster = new ClusterSim(1, SafetyRules.ALL, events -> quiet);
+      cluster = new ClusterSim(1, ClusterSimSafetyRules.ALL, events -> quiet);
       cluster.startServers();
       writer = cluster.mounts.getFirst();
       reader = cluster.mounts.getLast();
@@ -109,7 +109,7 @@ final class SizeMarkSimTest {
 
     void allLosePower(Duration osdOutage) {
       writer.losePower(1, () -> {});
-      for (int osd = 0; osd < Scenario.OSDS; osd++) {
+      for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
         cluster.crashOsd(osd, SimOsd::losePower, cluster.events.nanos() + osdOutage.toNanos());
       }
       var unused = cluster.mrc.losePower();
@@ -236,7 +236,7 @@ final class SizeMarkSimTest {
             xlocs.version(),
             from,
             new OsdId(new UUID(9, 9)),
-            SimRefs.to(moved::complete)));
+            SimActorRefs.to(moved::complete)));
     run.cluster.events.runUntil(moved::isDone, LIMIT);
 
     assertThat(moved.join()).isInstanceOf(Result.Ok.class);

@@ -47,8 +47,8 @@ final class UnreportedLossSimTest {
     final OpenedFile writer;
 
     Run(Setup setup) throws IOException {
-      Scenario quiet =
-          new Scenario(
+      ClusterSimScenario quiet =
+          new ClusterSimScenario(
               setup.durability(),
               Set.of(),
               1,
@@ -63,13 +63,13 @@ final class UnreportedLossSimTest {
               List.of(),
               List.of(),
               1);
-      cluster = new ClusterSim(1, SafetyRules.ALL, events -> quiet);
+      cluster = new ClusterSim(1, ClusterSimSafetyRules.ALL, events -> quiet);
       cluster.startServers();
       oldInode = create(OLD).attributes().inode();
       writer = create(NEW);
       MemorySegment data = MemorySegment.ofArray(new byte[1024]).fill((byte) 1);
       call(fs -> fs.write(writer.handle(), 0, data, false)).orThrow();
-      for (int osd = 0; osd < Scenario.OSDS; osd++) {
+      for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
         cluster.crashOsd(osd, SimOsd::losePower, cluster.events.nanos());
       }
       long released = setup.staysOpen() ? reopen() : writer.handle();

@@ -16,9 +16,9 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.gateway.delegation.Rule;
+import io.troupe.gateway.delegation.DelegationClientSafetyRule;
 import io.troupe.gateway.succession.Memo;
-import io.troupe.simulation.SimEvents;
+import io.troupe.simulation.SimEventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * owner from before a completed change, and every completed write must be visible unless its
  * mount's lease expired. In half of the seeds the mounts use metadata write-back and one is busier
  * than the others; the replies stay linearizable unless a mount is evicted with a backlog (see
- * {@link RefusalCheck}).
+ * {@link BacklogRefusalChecker}).
  */
 final class DelegationSim implements SimMrc.Cluster {
   private static final long ROOT = FileId.ROOT_INODE;
@@ -52,15 +52,15 @@ final class DelegationSim implements SimMrc.Cluster {
   private static final int CALLS = 24;
   private static final int DEVICE = FileType.CHARACTER_DEVICE.bits() | 0600;
 
-  private record Write(long holder, boolean wasAlone, long size, long ended) {}
+  private record Write(long holder, boolean wasExclusive, long size, long ended) {}
 
   private record Size(long size, long began) {}
 
-  private final SimEvents events;
+  private final SimEventLoop events;
   private final SimMrc mrc;
   private final long file;
-  private final List<DelegatedMount> mounts = new ArrayList<>();
-  private final SharedHistory history;
+  private final List<SimCachingMount> mounts = new ArrayList<>();
+  private final MountCallHistory history;
   private final List<Write> writes = new ArrayList<>();
   private final List<Size> sizes = new ArrayList<>();
 
@@ -71,33 +71,36 @@ final class DelegationSim implements SimMrc.Cluster {
   private final Map<Integer, Integer> earliestCommit = new HashMap<>();
 
   /** Holders that the MRC has stopped waiting for at some time. */
-  private final Set<Long> givenUp = new HashSet<>();
+  private final Set<Long> expiredHolders = new HashSet<>();
 
   /** The percentage of calls that operate on names instead of the file. It varies by seed. */
-  private final int aboutNames;
+  private final int nameCallPercent;
 
   private final boolean defers;
-  private boolean isLate;
+  private boolean lostBacklog;
   private int values;
   private int programs;
 
-  DelegationSim(long seed, Set<io.troupe.mrc.delegation.Rule> ofMrcs, Set<Rule> ofMounts) {
-    events = new SimEvents(seed);
-    history = new SharedHistory(events::moment);
+  DelegationSim(
+      long seed,
+      Set<io.troupe.mrc.delegation.DelegationSafetyRule> mrcRules,
+      Set<DelegationClientSafetyRule> mountRules) {
+    events = new SimEventLoop(seed);
+    history = new MountCallHistory(events::moment);
     VolumePolicy policy = new VolumePolicy(STRIPING, 0755, 0, 0);
-    mrc = new SimMrc(events, policy, (inode, replicas) -> Result.ok(XLOCS), ofMrcs, this);
+    mrc = new SimMrc(events, policy, (inode, replicas) -> Result.ok(XLOCS), mrcRules, this);
     file = mrc.prepareFile("file");
     mrc.start();
-    aboutNames = events.random.nextInt(3) * 45;
+    nameCallPercent = events.random.nextInt(3) * 45;
     defers = events.oneIn(2);
     for (int id = 1; id <= 3; id++) {
-      mounts.add(new DelegatedMount(id, events, mrc, file, ofMounts));
+      mounts.add(new SimCachingMount(id, events, mrc, file, mountRules));
       if (!defers || id == 1 || events.oneIn(3)) {
         // otherwise it has no delegations, like a Java client
         mounts.getLast().holder.takeFor(mounts.getLast());
       }
       if (defers) {
-        mounts.getLast().backlogs.begin(new MemoryShelf(), 0);
+        mounts.getLast().metadataWriteBack.enable(new InMemoryBacklogStore(), 0);
       }
     }
   }
@@ -108,24 +111,24 @@ final class DelegationSim implements SimMrc.Cluster {
   }
 
   @Override
-  public void givenUp(long holder) {
-    givenUp.add(holder);
+  public void holderExpired(long holder) {
+    expiredHolders.add(holder);
   }
 
   @Override
   public void evicted(long holder) {
-    isLate |= !mounts.get((int) holder - 1).behind().isEmpty();
+    lostBacklog |= !mounts.get((int) holder - 1).behind().isEmpty();
   }
 
   /**
    * The statistics of a run.
    *
-   * @param isLate whether a mount was evicted with a backlog
+   * @param lostBacklog whether a mount was evicted with a backlog
    */
-  record Counts(int answeredByMounts, int deferred, boolean isLate) {}
+  record Counts(int answeredByMounts, int deferred, boolean lostBacklog) {}
 
   Counts run() {
-    for (DelegatedMount mount : mounts) {
+    for (SimCachingMount mount : mounts) {
       programs += 2;
       int each = !defers ? CALLS : isBusy(mount) ? 3 * CALLS : CALLS / 4;
       next(mount, each);
@@ -138,23 +141,23 @@ final class DelegationSim implements SimMrc.Cluster {
     events.runUntil(() -> programs == 0, Duration.ofMinutes(10));
     events.runUntil(
         () -> mounts.stream().allMatch(m -> m.behind().isEmpty()), Duration.ofMinutes(20));
-    if (!isLate) {
+    if (!lostBacklog) {
       check();
     }
     return new Counts(
-        mounts.stream().mapToInt(m -> m.answeredHere).sum(),
+        mounts.stream().mapToInt(m -> m.localReplies).sum(),
         mounts.stream().mapToInt(m -> m.deferred).sum(),
-        isLate);
+        lostBacklog);
   }
 
-  private boolean isBusy(DelegatedMount mount) {
+  private boolean isBusy(SimCachingMount mount) {
     return defers && mount.equals(mounts.getFirst());
   }
 
   private void check() {
     history.check();
     for (Write w : writes) {
-      if (!w.wasAlone() || !givenUp.contains(w.holder())) {
+      if (!w.wasExclusive() || !expiredHolders.contains(w.holder())) {
         for (Size s : sizes) {
           if (s.began() > w.ended() && s.size() < w.size()) {
             throw new AssertionError(s + " is behind " + w);
@@ -166,7 +169,7 @@ final class DelegationSim implements SimMrc.Cluster {
 
   /** Random faults rarely meet a backlog, which exists for a fraction of a second. */
   private void cutOffWithBacklog() {
-    DelegatedMount busy = mounts.getFirst();
+    SimCachingMount busy = mounts.getFirst();
     if (busy.behind().isEmpty()) {
       events.after(Duration.ofMillis(100), this::cutOffWithBacklog);
       return;
@@ -180,7 +183,7 @@ final class DelegationSim implements SimMrc.Cluster {
   }
 
   private void fault() {
-    DelegatedMount mount = mounts.get(events.random.nextInt(mounts.size()));
+    SimCachingMount mount = mounts.get(events.random.nextInt(mounts.size()));
     long until = events.nanos() + events.random.nextLong(Duration.ofSeconds(6).toNanos());
     switch (events.random.nextInt(3)) {
       case 0 -> mount.link.cutUntil(until);
@@ -193,7 +196,7 @@ final class DelegationSim implements SimMrc.Cluster {
     events.within(12_000, this::fault);
   }
 
-  private void next(DelegatedMount mount, int left) {
+  private void next(SimCachingMount mount, int left) {
     if (left == 0) {
       programs--;
       return;
@@ -210,34 +213,35 @@ final class DelegationSim implements SimMrc.Cluster {
         });
   }
 
-  private void ended(DelegatedMount mount, int left, @Nullable Throwable failure) {
+  private void ended(SimCachingMount mount, int left, @Nullable Throwable failure) {
     if (failure != null) {
       throw new AssertionError(failure);
     }
     next(mount, left - 1);
   }
 
-  private CompletionStage<?> call(DelegatedMount mount) {
-    int what = events.random.nextInt(12);
-    if (what == 0) {
+  private CompletionStage<?> call(SimCachingMount mount) {
+    int choice = events.random.nextInt(12);
+    if (choice == 0) {
       return events.oneIn(2) ? list(mount) : manyNames(mount);
     }
-    if (events.random.nextInt(100) >= aboutNames) {
-      return defers && what == 11 ? claimFile(mount) : ofFile(mount, what);
+    if (events.random.nextInt(100) >= nameCallPercent) {
+      return defers && choice == 11 ? claimFile(mount) : fileCall(mount, choice);
     }
-    return defers && what <= 4 && !events.oneIn(4)
-        ? mount.prepare(NAMES).thenCompose(seen -> ofNames(mount, what))
-        : ofNames(mount, what);
+    return defers && choice <= 4 && !events.oneIn(4)
+        ? mount.prepare(NAMES).thenCompose(seen -> nameCall(mount, choice))
+        : nameCall(mount, choice);
   }
 
   /** A whole listing is a lookup of each name. */
-  private CompletionStage<?> list(DelegatedMount mount) {
+  private CompletionStage<?> list(SimCachingMount mount) {
     List<Consumer<Integer>> looks =
         IntStream.range(0, NAMES.size())
             .mapToObj(
                 i ->
                     history.begin(
-                        mount.toString(), new SharedState.Op(SharedState.Kind.LOOK, i, 0)))
+                        mount.toString(),
+                        new ContendedMetadataModel.Op(ContendedMetadataModel.Kind.LOOK, i, 0)))
             .toList();
     return mount
         .list()
@@ -257,7 +261,7 @@ final class DelegationSim implements SimMrc.Cluster {
   }
 
   /** Gets the file's exclusive delegation by adding and removing a hard link. */
-  private CompletionStage<?> claimFile(DelegatedMount mount) {
+  private CompletionStage<?> claimFile(SimCachingMount mount) {
     Name name = Name.of("link" + ++values);
     return mount
         .prepare(List.of(name, Name.of("file")))
@@ -266,49 +270,53 @@ final class DelegationSim implements SimMrc.Cluster {
   }
 
   /** Looks up more names than the mount's delegation limit allows. */
-  private static CompletionStage<?> manyNames(DelegatedMount mount) {
+  private static CompletionStage<?> manyNames(SimCachingMount mount) {
     return CompletableFuture.allOf(
         IntStream.range(0, 14)
             .mapToObj(i -> mount.lookup(Name.of("none" + i)).toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  private CompletionStage<?> ofNames(DelegatedMount mount, int what) {
-    int place = events.random.nextInt(2);
-    Name name = NAMES.get(place);
+  private CompletionStage<?> nameCall(SimCachingMount mount, int choice) {
+    int slot = events.random.nextInt(2);
+    Name name = NAMES.get(slot);
     int value = ++values;
-    return switch (what) {
+    return switch (choice) {
       case 1, 2 ->
-          changed(
+          recordChange(
               mount,
-              SharedState.Kind.MAKE,
-              place,
+              ContendedMetadataModel.Kind.MAKE,
+              slot,
               value,
               mount.changes.makeNode(ROOT, name, DEVICE, value, Caller.ROOT));
       case 3 ->
-          changed(
-              mount, SharedState.Kind.REMOVE, place, 0, mount.changes.unlink(ROOT, name, () -> {}));
-      case 4 ->
-          changed(
+          recordChange(
               mount,
-              SharedState.Kind.RENAME,
-              place,
+              ContendedMetadataModel.Kind.REMOVE,
+              slot,
+              0,
+              mount.changes.unlink(ROOT, name, () -> {}));
+      case 4 ->
+          recordChange(
+              mount,
+              ContendedMetadataModel.Kind.RENAME,
+              slot,
               0,
               mount.changes.rename(
-                  ROOT, name, ROOT, NAMES.get(1 - place), RenameMode.REPLACE, Memo.NONE, () -> {}));
+                  ROOT, name, ROOT, NAMES.get(1 - slot), RenameMode.REPLACE, Memo.NONE, () -> {}));
       default ->
-          noted(
+          recordCall(
               mount,
-              new SharedState.Op(SharedState.Kind.LOOK, place, 0),
+              new ContendedMetadataModel.Op(ContendedMetadataModel.Kind.LOOK, slot, 0),
               mount.lookup(name),
               r -> r instanceof Result.Ok<Attributes>(Attributes a) ? a.rdev() : 0);
     };
   }
 
-  private CompletionStage<?> ofFile(DelegatedMount mount, int what) {
+  private CompletionStage<?> fileCall(SimCachingMount mount, int choice) {
     int value = ++values;
     long began = events.moment();
-    return switch (what) {
+    return switch (choice) {
       case 1, 2 -> setOwner(mount, value);
       case 3, 4, 5 ->
           mount
@@ -320,24 +328,25 @@ final class DelegationSim implements SimMrc.Cluster {
                               writes.add(
                                   new Write(mount.holder.id(), alone, value, events.moment()))));
       default ->
-          noted(
+          recordCall(
                   mount,
-                  new SharedState.Op(SharedState.Kind.LOOK, SharedState.OWNER, 0),
+                  new ContendedMetadataModel.Op(
+                      ContendedMetadataModel.Kind.LOOK, ContendedMetadataModel.OWNER, 0),
                   mount.stat(),
                   r -> r.orThrow().uid())
               .thenAccept(r -> r.map(a -> sizes.add(new Size(a.sizeBytes(), began))));
     };
   }
 
-  private CompletionStage<?> setOwner(DelegatedMount mount, int owner) {
+  private CompletionStage<?> setOwner(SimCachingMount mount, int owner) {
     earliestCommit.put(owner, owners.size());
-    return changed(
+    return recordChange(
             mount,
-            SharedState.Kind.SET,
-            SharedState.OWNER,
+            ContendedMetadataModel.Kind.SET,
+            ContendedMetadataModel.OWNER,
             owner,
             mount.changes.setAttributes(file, AttributeChange.NONE.withUid(owner)))
-        .thenAccept(r -> r.map(a -> noKernelIsBehind(mount, owner)));
+        .thenAccept(r -> r.map(a -> assertNoStaleKernel(mount, owner)));
   }
 
   /**
@@ -350,9 +359,9 @@ final class DelegationSim implements SimMrc.Cluster {
         : earliestCommit.getOrDefault(owner, -1);
   }
 
-  private Done noKernelIsBehind(DelegatedMount author, int owner) {
+  private Done assertNoStaleKernel(SimCachingMount author, int owner) {
     int since = author.holder.isDeferred(file) ? Integer.MAX_VALUE : owners.indexOf(owner);
-    for (DelegatedMount other : mounts) {
+    for (SimCachingMount other : mounts) {
       OptionalInt shown = other.kernelOwner();
       if (!other.equals(author) && shown.isPresent() && position(shown.getAsInt()) < since) {
         throw new AssertionError("a kernel shows owner " + shown + " behind " + owner);
@@ -361,27 +370,27 @@ final class DelegationSim implements SimMrc.Cluster {
     return Done.DONE;
   }
 
-  private <T> CompletionStage<Result<T>> changed(
-      DelegatedMount mount,
-      SharedState.Kind kind,
-      int place,
+  private <T> CompletionStage<Result<T>> recordChange(
+      SimCachingMount mount,
+      ContendedMetadataModel.Kind kind,
+      int slot,
       int value,
       CompletionStage<Result<T>> call) {
     // A create whose inode was removed before the retry returns ENOENT.
-    return noted(
+    return recordCall(
         mount,
-        new SharedState.Op(kind, place, value),
+        new ContendedMetadataModel.Op(kind, slot, value),
         call,
         r ->
             r instanceof Result.Failed<T> f
-                    && !(kind == SharedState.Kind.MAKE && f.errno() == Errno.ENOENT)
-                ? SharedState.REFUSED
-                : SharedState.DONE);
+                    && !(kind == ContendedMetadataModel.Kind.MAKE && f.errno() == Errno.ENOENT)
+                ? ContendedMetadataModel.REFUSED
+                : ContendedMetadataModel.DONE);
   }
 
-  private <T> CompletionStage<Result<T>> noted(
-      DelegatedMount mount,
-      SharedState.Op op,
+  private <T> CompletionStage<Result<T>> recordCall(
+      SimCachingMount mount,
+      ContendedMetadataModel.Op op,
       CompletionStage<Result<T>> call,
       ToIntFunction<Result<T>> answer) {
     Consumer<Integer> answered = history.begin(mount.toString(), op);

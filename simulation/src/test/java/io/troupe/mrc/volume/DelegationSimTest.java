@@ -2,9 +2,9 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.gateway.delegation.Rule;
+import io.troupe.gateway.delegation.DelegationClientSafetyRule;
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Queue;
@@ -17,9 +17,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Checks that no mount serves stale metadata, with many seeds of {@link DelegationSim}. */
 final class DelegationSimTest {
   private static final long SEEDS = 10_000;
-  private static final Set<Rule> OF_MOUNTS = EnumSet.allOf(Rule.class);
-  private static final Set<io.troupe.mrc.delegation.Rule> OF_MRCS =
-      EnumSet.allOf(io.troupe.mrc.delegation.Rule.class);
+  private static final Set<DelegationClientSafetyRule> MOUNT_RULES =
+      EnumSet.allOf(DelegationClientSafetyRule.class);
+  private static final Set<io.troupe.mrc.delegation.DelegationSafetyRule> MRC_RULES =
+      EnumSet.allOf(io.troupe.mrc.delegation.DelegationSafetyRule.class);
 
   /** A failing seed for each disabled rule whose search would otherwise take long. */
   private static final Map<String, Integer> KNOWN_TO_FAIL =
@@ -36,14 +37,15 @@ final class DelegationSimTest {
           8145);
 
   @Test
-  void noMountShowsThePast() {
+  void noMountServesStaleMetadata() {
     Queue<DelegationSim.Counts> runs = new ConcurrentLinkedQueue<>();
 
-    Seeds.each(SEEDS, seed -> runs.add(new DelegationSim(seed, OF_MRCS, OF_MOUNTS).run()));
+    SeededSimulationRunner.each(
+        SEEDS, seed -> runs.add(new DelegationSim(seed, MRC_RULES, MOUNT_RULES).run()));
 
     long answered = runs.stream().mapToLong(DelegationSim.Counts::answeredByMounts).sum();
     long deferred = runs.stream().mapToLong(DelegationSim.Counts::deferred).sum();
-    long late = runs.stream().filter(DelegationSim.Counts::isLate).count();
+    long late = runs.stream().filter(DelegationSim.Counts::lostBacklog).count();
     System.out.printf(
         "%,d calls were answered without an MRC, %,d changes deferred; in %,d runs a mount was evicted with some%n",
         answered, deferred, late);
@@ -56,13 +58,13 @@ final class DelegationSimTest {
   // This simulator has no OSDs. ClusterSimTest covers size recovery.
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "WAIT_FOR_SIZE_RECOVERY")
   @LongTest
-  void aRuleOfMrcsThatIsLeftOutIsMissed(io.troupe.mrc.delegation.Rule rule) {
+  void detectsEachDisabledMrcRule(io.troupe.mrc.delegation.DelegationSafetyRule rule) {
     assertThat(
-            Seeds.anyFails(
+            SeededSimulationRunner.anyFails(
                 KNOWN_TO_FAIL.getOrDefault(rule.name(), 1),
                 SEEDS,
                 seed ->
-                    new DelegationSim(seed, EnumSet.complementOf(EnumSet.of(rule)), OF_MOUNTS)
+                    new DelegationSim(seed, EnumSet.complementOf(EnumSet.of(rule)), MOUNT_RULES)
                         .run()))
         .as("without %s", rule)
         .isTrue();
@@ -71,13 +73,14 @@ final class DelegationSimTest {
   @ParameterizedTest
   @EnumSource
   @LongTest
-  void aRuleOfMountsThatIsLeftOutIsMissed(Rule rule) {
+  void detectsEachDisabledMountRule(DelegationClientSafetyRule rule) {
     assertThat(
-            Seeds.anyFails(
+            SeededSimulationRunner.anyFails(
                 KNOWN_TO_FAIL.getOrDefault(rule.name(), 1),
                 SEEDS,
                 seed ->
-                    new DelegationSim(seed, OF_MRCS, EnumSet.complementOf(EnumSet.of(rule))).run()))
+                    new DelegationSim(seed, MRC_RULES, EnumSet.complementOf(EnumSet.of(rule)))
+                        .run()))
         .as("without %s", rule)
         .isTrue();
   }

@@ -25,19 +25,19 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.RecordChange;
-import io.troupe.mrc.delegation.Claims;
-import io.troupe.mrc.delegation.Grants;
-import io.troupe.mrc.delegation.Rule;
-import io.troupe.mrc.file.SimFiles;
-import io.troupe.mrc.namespace.MapRecords;
-import io.troupe.mrc.namespace.Namespace;
-import io.troupe.mrc.namespace.NamespaceChange;
-import io.troupe.mrc.namespace.Overlay;
-import io.troupe.mrc.namespace.Table;
-import io.troupe.mrc.namespace.Tree;
+import io.troupe.mrc.delegation.DelegationSafetyRule;
+import io.troupe.mrc.delegation.DelegationTable;
+import io.troupe.mrc.delegation.ExclusiveDelegationTable;
+import io.troupe.mrc.file.SimFileEntities;
+import io.troupe.mrc.namespace.BatchOverlay;
+import io.troupe.mrc.namespace.InMemoryMetadataRecords;
+import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.PartitionTableReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
-import io.troupe.simulation.SimEvents;
+import io.troupe.simulation.SimEventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -56,7 +56,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated MRC with one partition: the real {@link ServedPartition} and the real truncates, over
+ * A simulated MRC with one partition: the real {@link PartitionServer} and the real truncates, over
  * records in memory. A kill keeps every batch that was written; a power loss keeps those that were
  * synced, and perhaps some more.
  */
@@ -77,7 +77,7 @@ public final class SimMrc {
     default void written() {}
 
     /** The MRC has stopped waiting for a holder of delegations. */
-    default void givenUp(long holder) {}
+    default void holderExpired(long holder) {}
 
     /** The MRC has stopped waiting for the buffered changes of a holder, too. */
     default void evicted(long holder) {}
@@ -92,26 +92,26 @@ public final class SimMrc {
     default void sizeRecoveryIsLate(long inode) {}
   }
 
-  private final SimEvents events;
+  private final SimEventLoop events;
   private final VolumePolicy policy;
   private final FilePlacement placement;
-  private final Set<Rule> rules;
+  private final Set<DelegationSafetyRule> rules;
   private final Cluster cluster;
-  private final MapRecords records = new MapRecords();
+  private final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
   private final List<List<RecordChange>> log = new ArrayList<>();
   private final Set<ActorRef<SessionEvent>> deadSessions = new HashSet<>();
-  final Namespace namespace = new Namespace(PARTITION, records);
-  private final RefusalCheck refusals;
+  final NamespaceReader namespace = new NamespaceReader(PARTITION, records);
+  private final BacklogRefusalChecker refusals;
   private final Set<Long> holders = new LinkedHashSet<>();
 
   /**
    * The claim timeout is between a delegation lease and a mount's longest outage, so that some
    * mounts are awaited and some are evicted.
    */
-  private VolumeSettings settings = settings(Duration.ofMillis(4_500));
+  private MrcSettings settings = settings(Duration.ofMillis(4_500));
 
   private UnaryOperator<VolumeCommand.Asked> rewrite = UnaryOperator.identity();
-  private Duration tickDelay = Grants.TICK;
+  private Duration tickDelay = DelegationTable.TICK;
   private int syncedBatches;
   private int starts;
   private boolean hasServed;
@@ -119,22 +119,22 @@ public final class SimMrc {
 
   /** Creates an MRC with an empty volume; call {@link #start} next. */
   public SimMrc(
-      SimEvents events,
+      SimEventLoop events,
       VolumePolicy policy,
       FilePlacement placement,
-      Set<Rule> rules,
+      Set<DelegationSafetyRule> rules,
       Cluster cluster) {
     this.events = events;
     this.policy = policy;
     this.placement = placement;
     this.rules = rules;
     this.cluster = cluster;
-    this.refusals = new RefusalCheck(events);
+    this.refusals = new BacklogRefusalChecker(events);
     var unused = prepare(n -> n.initialize(policy));
   }
 
-  private static VolumeSettings settings(Duration claimTimeout) {
-    return new VolumeSettings(
+  private static MrcSettings settings(Duration claimTimeout) {
+    return new MrcSettings(
         256,
         10_000,
         1_000,
@@ -161,12 +161,12 @@ public final class SimMrc {
   }
 
   /** Changes the volume durably before the first start. */
-  public <T> T prepare(Function<NamespaceChange, Result<T>> change) {
-    Overlay overlay = new Overlay(records);
+  public <T> T prepare(Function<NamespaceWriter, Result<T>> change) {
+    BatchOverlay overlay = new BatchOverlay(records);
     FileTime now = FileTime.of(events.instant());
     T result =
         change
-            .apply(new NamespaceChange(PARTITION, overlay, now, i -> placement.place(i, 1)))
+            .apply(new NamespaceWriter(PARTITION, overlay, now, i -> placement.place(i, 1)))
             .orThrow();
     List<RecordChange> batch = new ArrayList<>();
     overlay.forEach((table, key, value) -> batch.add(new RecordChange(table.index(), key, value)));
@@ -191,7 +191,7 @@ public final class SimMrc {
   }
 
   /** Rewrites a renewal so that its holder gets the fewest delegations that an MRC grants. */
-  public static VolumeCommand.Asked withLittleRoom(VolumeCommand.Asked command) {
+  public static VolumeCommand.Asked withMinimalDelegationLimit(VolumeCommand.Asked command) {
     return command instanceof VolumeCommand.RenewTerm c
         ? new VolumeCommand.RenewTerm(
             c.holder(),
@@ -230,7 +230,7 @@ public final class SimMrc {
       if (command instanceof VolumeCommand.RenewTerm c) {
         holders.add(c.holder());
       }
-      server.served.ask(refusals.watch(rewrite.apply(command)));
+      server.served.handle(refusals.watch(rewrite.apply(command)));
     }
   }
 
@@ -268,7 +268,7 @@ public final class SimMrc {
 
   /** Kills the process. The batch that it was committing may have reached the log. */
   public void kill() {
-    if (server != null && !server.served.grants().claims().isSaved()) {
+    if (server != null && !server.served.delegations().claims().isSaved()) {
       refusals.recordsLost();
     }
     if (server != null && events.oneIn(2)) {
@@ -284,7 +284,7 @@ public final class SimMrc {
     syncedBatches =
         events.oneIn(2) ? syncedBatches : events.random.nextInt(syncedBatches, written + 1);
     log.subList(syncedBatches, written).clear();
-    Arrays.stream(Table.values()).forEach(table -> records.table(table).clear());
+    Arrays.stream(NamespaceTable.values()).forEach(table -> records.table(table).clear());
     log.forEach(records::commit);
     if (syncedBatches < written) {
       refusals.recordsLost();
@@ -293,29 +293,30 @@ public final class SimMrc {
   }
 
   /** One run of the MRC's process. */
-  private final class Server implements Surroundings, Batches.Port, SimFiles.Host {
-    private final SimFiles files = new SimFiles(this);
+  private final class Server
+      implements PartitionContext, ChangeBatcher.CommitSink, SimFileEntities.Host {
+    private final SimFileEntities files = new SimFileEntities(this);
     private final Set<ActorRef<SessionEvent>> watched = new HashSet<>();
-    private final ServedPartition served =
-        new ServedPartition(
+    private final PartitionServer served =
+        new PartitionServer(
             PARTITION,
             settings,
             records,
             placement,
             DirectoryPlacement.WITH_PARENT,
-            new Always(),
+            new PermanentLeadershipStub(),
             events,
             new Incarnation(new Epoch(1), random()),
             this,
             this,
             rules);
-    private List<RecordChange> underWay = List.of();
+    private List<RecordChange> inFlight = List.of();
 
     void begin() {
-      served.goBy(policy, Protocol.NEWEST);
+      served.applyPolicy(policy, Protocol.NEWEST);
       served.batches().recovered(log.size());
       if (hasServed) {
-        later(
+        schedule(
             settings.reopenGrace(),
             () -> {
               cluster.graceOver();
@@ -329,39 +330,40 @@ public final class SimMrc {
     /** Readers see a batch a while before the Volume is told that it is committed. */
     @Override
     public void commit(VolumeEvent event) {
-      underWay = event.changes();
-      later(
-          someMillis(),
+      inFlight = event.changes();
+      schedule(
+          randomDelay(),
           () -> {
             write(event instanceof VolumeCommitted);
-            later(someMillis(), served.batches()::committed);
+            schedule(randomDelay(), served.batches()::committed);
           });
     }
 
-    private Duration someMillis() {
+    private Duration randomDelay() {
       return Duration.ofMillis(events.random.nextInt(events.oneIn(20) ? 100 : 4));
     }
 
     private void write(boolean syncs) {
-      append(underWay, syncs);
-      underWay = List.of();
+      append(inFlight, syncs);
+      inFlight = List.of();
       cluster.written();
     }
 
     @Override
-    public Room room() {
-      return Room.THERE;
+    public DiskSpaceStatus diskSpace() {
+      return DiskSpaceStatus.THERE;
     }
 
     @Override
-    public void holdsChanged() {}
+    public void transactionLocksChanged() {}
 
     /**
-     * Deletes the objects once the removal is durable, as the {@link Reaper} does, but tries once.
+     * Deletes the objects once the removal is durable, as the {@link DeletedFileReaper} does, but
+     * tries once.
      */
     @Override
-    public void discarded(List<Tree.Garbage> garbage) {
-      later(
+    public void discarded(List<PartitionTableReader.DeletedFile> garbage) {
+      schedule(
           Duration.ofMillis(events.random.nextInt(2_000)),
           () ->
               served.change(
@@ -373,9 +375,9 @@ public final class SimMrc {
                       })));
     }
 
-    private void delete(Tree.Garbage file) {
+    private void delete(PartitionTableReader.DeletedFile file) {
       for (OsdId osd : file.xlocs().first().osds()) {
-        tellReplica(osd, fileId(file.inode()), new ReplicaCommand.Delete(nobody()));
+        tellReplica(osd, fileId(file.inode()), new ReplicaCommand.Delete(ignoreRef()));
       }
     }
 
@@ -384,26 +386,29 @@ public final class SimMrc {
     }
 
     @Override
-    public void later(Duration pause, Runnable action) {
+    public void schedule(Duration pause, Runnable action) {
       events.after(
-          pause.equals(Grants.TICK) ? tickDelay : pause,
+          pause.equals(DelegationTable.TICK) ? tickDelay : pause,
           () -> {
             if (equals(server)) {
-              List<Long> noted =
-                  namespace.holders().stream().filter(served.grants()::isNoted).toList();
-              Claims claims = served.grants().claims();
-              List<Long> trusted = holders.stream().filter(h -> !claims.isEvicted(h)).toList();
+              List<Long> recorded =
+                  namespace.holders().stream().filter(served.delegations()::isRecorded).toList();
+              ExclusiveDelegationTable exclusiveDelegationTable = served.delegations().claims();
+              List<Long> trusted =
+                  holders.stream().filter(h -> !exclusiveDelegationTable.isEvicted(h)).toList();
               action.run();
-              noted.stream().filter(h -> !served.grants().isNoted(h)).forEach(this::givenUp);
+              recorded.stream()
+                  .filter(h -> !served.delegations().isRecorded(h))
+                  .forEach(this::holderExpired);
               trusted.stream()
-                  .filter(claims::isEvicted)
-                  .forEach(h -> evicted(h, pause.equals(Grants.TICK)));
+                  .filter(exclusiveDelegationTable::isEvicted)
+                  .forEach(h -> evicted(h, pause.equals(DelegationTable.TICK)));
             }
           });
     }
 
-    private void givenUp(long holder) {
-      cluster.givenUp(holder);
+    private void holderExpired(long holder) {
+      cluster.holderExpired(holder);
       if (refusals.hasLostRecords()) {
         cluster.evicted(holder);
       }
@@ -440,7 +445,7 @@ public final class SimMrc {
       tellReplica(osd, fileId(inode), new ReplicaCommand.GetSyncedEnd(replyTo(first::complete)));
       after(settings.requestTimeout(), () -> first.complete(Result.failed(Errno.EAGAIN)));
       after(
-          SizeRecovery.BLOCKS_FOR.minusMillis(1),
+          FileSizeRecovery.BLOCKS_FOR.minusMillis(1),
           () -> namespace.sizeMark(inode).ifPresent(mark -> cluster.sizeRecoveryIsLate(inode)));
     }
 
@@ -462,7 +467,7 @@ public final class SimMrc {
 
     private void expireIfDead(ActorRef<SessionEvent> session) {
       if (deadSessions.contains(session)) {
-        later(
+        schedule(
             SESSION_TIMEOUT,
             () -> {
               if (watched.remove(session)) {
@@ -480,7 +485,7 @@ public final class SimMrc {
 
     @Override
     public void tellVolume(VolumeCommand.Asked command) {
-      after(Duration.ZERO, () -> served.ask(command));
+      after(Duration.ZERO, () -> served.handle(command));
     }
 
     @Override
@@ -490,7 +495,7 @@ public final class SimMrc {
 
     @Override
     public <T> ActorRef<T> replyTo(Consumer<T> receiver) {
-      return SimRefs.to(
+      return SimActorRefs.to(
           reply -> events.within(1, () -> after(Duration.ZERO, () -> receiver.accept(reply))));
     }
 
@@ -514,7 +519,7 @@ public final class SimMrc {
     }
 
     @Override
-    public void tell(PartitionId other, VolumeCommand.Read read) {
+    public void forward(PartitionId other, VolumeCommand.Read read) {
       throw new AssertionError("there is no partition " + other);
     }
 
@@ -525,8 +530,8 @@ public final class SimMrc {
     }
 
     @Override
-    public <T> ActorRef<T> nobody() {
-      return SimRefs.to(message -> {});
+    public <T> ActorRef<T> ignoreRef() {
+      return SimActorRefs.to(message -> {});
     }
   }
 }

@@ -6,14 +6,14 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Responder;
+import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.osd.OsdSettings;
-import io.troupe.osd.store.Extract;
-import io.troupe.osd.store.FileObjects;
-import io.troupe.osd.store.SimSet;
-import io.troupe.osd.store.SimStorage;
-import io.troupe.osd.store.SimStore;
-import io.troupe.osd.store.StoreFailure;
+import io.troupe.osd.store.FileDataHandle;
+import io.troupe.osd.store.ObjectReadPlan;
+import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.SimObjectStore;
+import io.troupe.osd.store.SimOsdStorage;
+import io.troupe.osd.store.SimReplicaSet;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -33,11 +33,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A simulated OSD with real replica cores and the real object store. Its in-memory disk and log
  * lose unsynced data, fail, fill up or hang. Requests that are pending at a crash get no reply. If
- * it is a {@link SimSet}, faults hit the master and another member takes over.
+ * it is a {@link SimReplicaSet}, faults hit the master and another member takes over.
  */
 public final class SimOsd {
   /** The simulation's scheduler. */
-  public interface Events {
+  public interface EventScheduler {
     /** Runs the event at an arbitrary later time. */
     void soon(Runnable event);
 
@@ -51,10 +51,10 @@ public final class SimOsd {
       new OsdSettings(
           1 << 20, 0, 1 << 20, Duration.ofSeconds(5), 4, 200, 10, Duration.ofSeconds(3));
 
-  private final Set<Ranks.Rule> rules;
-  private final Events events;
+  private final Set<WriteSequenceTracker.ReplaySafetyRule> rules;
+  private final EventScheduler eventScheduler;
   private final Random random;
-  private final SimStorage store;
+  private final SimOsdStorage store;
 
   private final Map<FileId, Replica> replicas = new LinkedHashMap<>();
 
@@ -66,40 +66,42 @@ public final class SimOsd {
   /** Batches that wait for their commit, and own files until then. */
   private int batches;
 
-  private boolean restarts;
-  private boolean works;
-  private boolean standsStill;
+  private boolean isRestarting;
+  private boolean isWorkScheduled;
+  private boolean isHung;
 
   /**
    * Creates an OSD.
    *
    * @param id determines whether it is a set
-   * @param leftOut the name of a {@link Ranks.Rule} or {@link SimSet.Rule} to disable, or empty
+   * @param disabledRule the name of a {@link WriteSequenceTracker.ReplaySafetyRule} or {@link
+   *     SimReplicaSet.Rule} to disable, or empty
    */
-  public SimOsd(OsdId id, Events events, Random random, String leftOut) throws IOException {
-    this.rules = EnumSet.allOf(Ranks.Rule.class);
-    this.rules.removeIf(rule -> rule.name().equals(leftOut));
-    this.events = events;
+  public SimOsd(OsdId id, EventScheduler eventScheduler, Random random, String disabledRule)
+      throws IOException {
+    this.rules = EnumSet.allOf(WriteSequenceTracker.ReplaySafetyRule.class);
+    this.rules.removeIf(rule -> rule.name().equals(disabledRule));
+    this.eventScheduler = eventScheduler;
     this.random = random;
     this.store =
         id.isSet()
-            ? new SimSet(id, random.nextLong(), this::after, leftOut)
-            : new SimStorage.Single(
-                SimStore.later(random.nextLong(), 0, random.nextInt(2) * 1000, 1 << 20));
+            ? new SimReplicaSet(id, random.nextLong(), this::after, disabledRule)
+            : new SimOsdStorage.Unreplicated(
+                SimObjectStore.stepwise(random.nextLong(), 0, random.nextInt(2) * 1000, 1 << 20));
   }
 
   /** Schedules a background event of a set, which may create work or end its master. */
   private void after(Duration delay, Runnable event) {
-    events.after(
+    eventScheduler.after(
         delay,
         () -> {
           event.run();
-          goOn();
+          advance();
         });
   }
 
-  public Optional<SimSet> set() {
-    return store instanceof SimSet set ? Optional.of(set) : Optional.empty();
+  public Optional<SimReplicaSet> set() {
+    return store instanceof SimReplicaSet set ? Optional.of(set) : Optional.empty();
   }
 
   /** The entity of one file. */
@@ -109,10 +111,10 @@ public final class SimOsd {
     /** Absent if the file could not be opened: the next request tries again. */
     private @Nullable ReplicaCore core;
 
-    private @Nullable FileObjects objects;
+    private @Nullable FileDataHandle objects;
 
     /** Counts the cores, so that callbacks of an earlier one are dropped. */
-    private int life;
+    private int generation;
 
     private int timers;
     private boolean stopping;
@@ -125,7 +127,7 @@ public final class SimOsd {
     }
 
     void forget() {
-      life++;
+      generation++;
       stopping = false;
       core = null;
       objects = null;
@@ -136,8 +138,8 @@ public final class SimOsd {
       store.hold(false); // a new inode number may have to be recorded first
       try {
         objects = store.open(file);
-        core = new ReplicaCore(objects, SETTINGS, new Around(this, life), rules);
-      } catch (StoreFailure e) {
+        core = new ReplicaCore(objects, SETTINGS, new SimEffects(this, generation), rules);
+      } catch (ObjectStoreException e) {
         // Refuse requests, like an entity that cannot read its state.
         refusal = e.errno() == Errno.EBUSY ? Errno.EBUSY : Errno.EIO;
       }
@@ -155,10 +157,10 @@ public final class SimOsd {
     }
 
     /** Ends a core that was told to stop and has finished its work. */
-    void leaveIfAtRest() {
-      if (stopping && core != null && core.isAtRest()) {
-        core.left();
-        if (restarts) {
+    void closeIfStopped() {
+      if (stopping && core != null && core.isIdle()) {
+        core.onStopped();
+        if (isRestarting) {
           forget();
         } else {
           begin();
@@ -168,28 +170,28 @@ public final class SimOsd {
   }
 
   /** Queues the core's effects as simulation events. */
-  private final class Around implements ReplicaCore.Surroundings {
+  private final class SimEffects implements ReplicaCore.ReplicaEffects {
     private final Replica replica;
-    private final int mine;
+    private final int ownGeneration;
 
-    Around(Replica replica, int mine) {
+    SimEffects(Replica replica, int ownGeneration) {
       this.replica = replica;
-      this.mine = mine;
+      this.ownGeneration = ownGeneration;
     }
 
     private void soon(Consumer<ReplicaCore> event) {
-      events.soon(() -> run(event));
+      eventScheduler.soon(() -> run(event));
     }
 
     private void run(Consumer<ReplicaCore> event) {
-      if (mine == replica.life && replica.core != null) {
+      if (ownGeneration == replica.generation && replica.core != null) {
         event.accept(replica.core);
-        goOn();
+        advance();
       }
     }
 
     @Override
-    public void read(Extract range, Responder answer) {
+    public void read(ObjectReadPlan range, ObjectResponder answer) {
       soon(
           c -> {
             try {
@@ -201,7 +203,7 @@ public final class SimOsd {
                     range.owner().truncateEpoch(),
                     1);
               }
-            } catch (StoreFailure e) {
+            } catch (ObjectStoreException e) {
               answer.failed(e.errno(), e.detail());
             }
             c.readDone();
@@ -209,48 +211,48 @@ public final class SimOsd {
     }
 
     @Override
-    public void follow(CompletionStage<Void> commit) {
+    public void watchCommit(CompletionStage<Void> commit) {
       var unused = commit.whenComplete((nothing, failure) -> soon(c -> c.commitDone(failure)));
     }
 
     @Override
     public void wakeAfter(Duration delay) {
       int timer = ++replica.timers;
-      events.after(
+      eventScheduler.after(
           delay,
           () -> {
             if (timer == replica.timers) {
-              run(ReplicaCore::due);
+              run(ReplicaCore::onTimer);
             }
           });
     }
 
     @Override
-    public void giveWay() {
-      soon(ReplicaCore::goOn);
+    public void scheduleResume() {
+      soon(ReplicaCore::resume);
     }
 
     @Override
     public void failed(Throwable why) {
-      events.lost();
+      eventScheduler.lost();
       soon(c -> replica.stop());
     }
 
     @Override
-    public void gaveUp(int lost) {
-      events.lost();
+    public void unsyncedDataDropped(int lost) {
+      eventScheduler.lost();
     }
   }
 
   /** Schedules the follow-up work after each event. */
-  private void goOn() {
+  private void advance() {
     if (store.isDead()) {
       losePower();
       return;
     }
-    replicas.values().forEach(Replica::leaveIfAtRest);
-    if (restarts && batches == 0 && replicas.values().stream().allMatch(r -> r.core == null)) {
-      restarts = false;
+    replicas.values().forEach(Replica::closeIfStopped);
+    if (isRestarting && batches == 0 && replicas.values().stream().allMatch(r -> r.core == null)) {
+      isRestarting = false;
       try {
         store.stop();
       } catch (IOException e) { // an injected fault: no clean shutdown marker is written
@@ -259,21 +261,21 @@ public final class SimOsd {
       }
       replicas.values().forEach(Replica::begin);
     }
-    if (!works) {
-      works = true;
-      if (standsStill) {
-        events.after(Duration.ofMillis(100), this::work);
+    if (!isWorkScheduled) {
+      isWorkScheduled = true;
+      if (isHung) {
+        eventScheduler.after(Duration.ofMillis(100), this::work);
       } else {
-        events.soon(this::work);
+        eventScheduler.soon(this::work);
       }
     }
   }
 
   /** Runs one pending step of the disk or the log. */
   private void work() {
-    works = false;
-    if (standsStill) {
-      goOn();
+    isWorkScheduled = false;
+    if (isHung) {
+      advance();
       return;
     }
     boolean logFirst = random.nextBoolean();
@@ -282,15 +284,15 @@ public final class SimOsd {
         || store.runBackground()
         || store.commit()
         || store.isDead()) {
-      goOn();
+      advance();
     }
   }
 
   // ---- requests
 
-  private void take(FileId file, ReplicaRequest request) {
+  private void submit(FileId file, ReplicaRequest request) {
     Replica replica = replicas.computeIfAbsent(file, Replica::new);
-    if (replica.core == null && restarts) {
+    if (replica.core == null && isRestarting) {
       return; // the process is shutting down
     }
     if (replica.core == null) {
@@ -299,59 +301,61 @@ public final class SimOsd {
     if (replica.core == null) {
       request.refuse(replica.refusal, "the replica cannot be read");
     } else {
-      replica.core.take(request);
+      replica.core.submit(request);
     }
-    goOn();
+    advance();
   }
 
-  public void transfer(ObjectRequest request, MemorySegment payload, Responder answer) {
-    ObjectTask task = new ObjectTask(request, payload, answer);
+  public void transfer(ObjectRequest request, MemorySegment payload, ObjectResponder answer) {
+    ObjectIoTask task = new ObjectIoTask(request, payload, answer);
     if (request.kind() != ObjectRequest.Kind.BATCH) {
-      take(request.file(), new ReplicaRequest.Transfer(task));
-    } else if (!restarts) {
+      submit(request.file(), new ReplicaRequest.ObjectIo(task));
+    } else if (!isRestarting) {
       serveBatch(task);
     }
   }
 
-  private void serveBatch(ObjectTask carrier) {
+  private void serveBatch(ObjectIoTask carrier) {
     Replica root = replicas.computeIfAbsent(carrier.request().file(), Replica::new);
     if (root.objects == null) {
       root.begin();
     }
-    FileObjects objects = root.objects;
+    FileDataHandle objects = root.objects;
     if (objects == null) {
-      carrier.answer().failed(root.refusal, "the replica cannot be read");
+      carrier.responder().failed(root.refusal, "the replica cannot be read");
     } else {
-      int life = crashes;
+      int generation = crashes;
       AtomicBoolean isOver = new AtomicBoolean();
       BooleanSupplier replies = // the last thing that a batch asks
           () -> {
             isOver.set(true);
             return true;
           };
-      BatchExecution.Scheduler disk =
+      SmallFileBatchExecutor.Scheduler disk =
           (delay, work) ->
-              events.after(
+              eventScheduler.after(
                   delay,
                   () -> {
-                    if (life == crashes) {
+                    if (generation == crashes) {
                       work.run();
                       batches -= isOver.get() ? 1 : 0;
-                      goOn();
+                      advance();
                     }
                   });
-      if (carrier.answer().begin()) {
+      if (carrier.responder().begin()) {
         store.hold(false); // a new inode number may have to be recorded first
-        new BatchExecution(objects, new BatchTask(carrier, member -> true), replies, disk).run();
+        new SmallFileBatchExecutor(
+                objects, new ObjectBatchTask(carrier, member -> true), replies, disk)
+            .run();
         store.hold(true);
         batches += isOver.get() ? 0 : 1;
       }
     }
-    goOn();
+    advance();
   }
 
   public void tell(FileId file, ReplicaCommand command) {
-    take(
+    submit(
         file,
         switch (command) {
           case ReplicaCommand.Sync c ->
@@ -384,10 +388,10 @@ public final class SimOsd {
   }
 
   private void crash(boolean losesPower) {
-    restarts = false;
+    isRestarting = false;
     crashes++;
     batches = 0;
-    events.lost();
+    eventScheduler.lost();
     replicas.values().forEach(Replica::forget);
     try {
       if (losesPower) {
@@ -400,14 +404,14 @@ public final class SimOsd {
       throw new AssertionError("the store does not start any more", e);
     }
     replicas.values().forEach(Replica::begin);
-    goOn();
+    advance();
   }
 
   /** Stops all replicas cleanly, as if they were idle. Their successors reload the state. */
-  public void end() {
+  public void passivateAll() {
     if (isServing()) {
       replicas.values().forEach(Replica::stop);
-      goOn();
+      advance();
     }
   }
 
@@ -417,12 +421,12 @@ public final class SimOsd {
 
   /** Restarts the process cleanly. */
   public void restart() {
-    restarts = isServing();
-    end();
+    isRestarting = isServing();
+    passivateAll();
   }
 
-  public void pass(Duration time) {
-    store.pass(time);
+  public void advanceTime(Duration time) {
+    store.advanceTime(time);
   }
 
   /** Makes one of the next disk operations fail. */
@@ -439,8 +443,8 @@ public final class SimOsd {
     store.heal();
   }
 
-  public void standStill(boolean still) {
-    standsStill = still;
+  public void setHung(boolean hung) {
+    isHung = hung;
   }
 
   // ---- inspection
@@ -451,7 +455,7 @@ public final class SimOsd {
     if (replica.objects == null) {
       replica.begin();
     }
-    FileObjects objects = replica.objects;
+    FileDataHandle objects = replica.objects;
     if (objects == null) {
       return Optional.empty();
     }
@@ -459,7 +463,7 @@ public final class SimOsd {
       MemorySegment scratch = MemorySegment.ofArray(new byte[length]);
       MemorySegment found = objects.content().locate(object, 0, length).read(scratch);
       return Optional.of(found.toArray(ValueLayout.JAVA_BYTE));
-    } catch (StoreFailure e) {
+    } catch (ObjectStoreException e) {
       return Optional.empty();
     }
   }

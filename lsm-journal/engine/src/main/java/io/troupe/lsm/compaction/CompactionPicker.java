@@ -39,7 +39,7 @@ public final class CompactionPicker {
   /**
    * A table with at least this many entries per tombstone moves to the bottom without a rewrite.
    */
-  private static final int FEW_DELETES = 10;
+  private static final int ENTRIES_PER_TOMBSTONE = 10;
 
   /** Supplies the range tombstones in an index's tables. */
   public interface Ranges {
@@ -56,7 +56,7 @@ public final class CompactionPicker {
    */
   public record Circumstances(long[] snapshots, boolean pressed, Ranges ranges) {}
 
-  private record Due(int index, int level, double score) {}
+  private record LevelScore(int index, int level, double score) {}
 
   private final long batchBytes;
   private final long tableBytes;
@@ -76,26 +76,27 @@ public final class CompactionPicker {
   public Optional<Compaction> pick(Version version, Busy busy, Circumstances circumstances)
       throws IOException {
     for (int index = 0; index < version.indexCount(); index++) {
-      Optional<Compaction> drop = covered(version, busy, index, circumstances);
+      Optional<Compaction> drop = pickCoveredTables(version, busy, index, circumstances);
       if (drop.isPresent()) {
         return drop;
       }
     }
     var waiting = new BitSet(); // indices whose level 0 is waiting for the base level
-    for (Due due : due(version, busy)) {
-      if (waiting.get(due.index()) && due.level() == base(version, due.index())) {
+    for (LevelScore levelScore : scoreLevels(version, busy)) {
+      if (waiting.get(levelScore.index())
+          && levelScore.level() == base(version, levelScore.index())) {
         continue; // otherwise level 0 could starve
       }
-      Optional<Compaction> picked = at(version, busy, due);
+      Optional<Compaction> picked = pickForLevel(version, busy, levelScore);
       if (picked.isPresent()) {
         return picked;
       }
-      if (due.level() == 0) {
-        waiting.set(due.index());
+      if (levelScore.level() == 0) {
+        waiting.set(levelScore.index());
       }
     }
     for (int index = 0; index < version.indexCount(); index++) {
-      Optional<Compaction> picked = deletes(version, busy, index, circumstances);
+      Optional<Compaction> picked = pickByTombstones(version, busy, index, circumstances);
       if (picked.isPresent()) {
         return picked;
       }
@@ -117,8 +118,8 @@ public final class CompactionPicker {
         long bytes = version.bytes(index, level);
         long excess = bytes - targets.target(level);
         if (excess > 0) {
-          double dragged = (double) version.bytes(index, level + 1) / bytes;
-          pending += (long) (excess * (1 + Math.min(dragged, LevelTargets.FANOUT)));
+          double overlapRatio = (double) version.bytes(index, level + 1) / bytes;
+          pending += (long) (excess * (1 + Math.min(overlapRatio, LevelTargets.FANOUT)));
         }
       }
     }
@@ -135,7 +136,7 @@ public final class CompactionPicker {
 
   // ---- tables covered by range tombstones
 
-  private static Optional<Compaction> covered(
+  private static Optional<Compaction> pickCoveredTables(
       Version version, Busy busy, int index, Circumstances circumstances) throws IOException {
     boolean any = false;
     for (int level = 0; level < Version.LEVELS; level++) {
@@ -156,7 +157,7 @@ public final class CompactionPicker {
                 table.largest(),
                 !table.openEnd(),
                 table.highestSequence(),
-                firstReader(circumstances.snapshots(), table.lowestSequence()))) {
+                firstSnapshotFrom(circumstances.snapshots(), table.lowestSequence()))) {
           gone.add(table);
         }
       }
@@ -171,7 +172,7 @@ public final class CompactionPicker {
    * Returns the oldest snapshot at or after {@code lowest}. A table can be dropped only if that
    * snapshot also sees the tombstone.
    */
-  private static long firstReader(long[] snapshots, long lowest) {
+  private static long firstSnapshotFrom(long[] snapshots, long lowest) {
     int at = Arrays.binarySearch(snapshots, lowest);
     at = at >= 0 ? at : -at - 1;
     return at < snapshots.length ? snapshots[at] : Long.MAX_VALUE;
@@ -179,15 +180,15 @@ public final class CompactionPicker {
 
   // ---- levels that are too large
 
-  private List<Due> due(Version version, Busy busy) {
-    List<Due> due = new ArrayList<>();
+  private List<LevelScore> scoreLevels(Version version, Busy busy) {
+    List<LevelScore> due = new ArrayList<>();
     for (int index = 0; index < version.indexCount(); index++) {
       int level0 = 0;
       for (TableMeta table : version.level(index, 0)) {
         level0 += mostlyDeletes(table) ? 2 : 1;
       }
       if (level0 >= LEVEL0_TRIGGER) {
-        due.add(new Due(index, 0, (double) level0 / LEVEL0_TRIGGER));
+        due.add(new LevelScore(index, 0, (double) level0 / LEVEL0_TRIGGER));
       }
       var targets = new LevelTargets(version, index, batchBytes);
       for (int level = 1; level < Version.LEVELS - 1; level++) {
@@ -196,11 +197,11 @@ public final class CompactionPicker {
           bytes += busy.has(table) ? 0 : table.bytes();
         }
         if (bytes > targets.target(level)) {
-          due.add(new Due(index, level, (double) bytes / targets.target(level)));
+          due.add(new LevelScore(index, level, (double) bytes / targets.target(level)));
         }
       }
     }
-    due.sort(Comparator.comparingDouble(Due::score).reversed());
+    due.sort(Comparator.comparingDouble(LevelScore::score).reversed());
     return due;
   }
 
@@ -208,16 +209,16 @@ public final class CompactionPicker {
     return new LevelTargets(version, index, batchBytes).base();
   }
 
-  private Optional<Compaction> at(Version version, Busy busy, Due due) {
-    return due.level() == 0
-        ? level0(version, busy, due.index())
-        : down(version, busy, due.index(), due.level());
+  private Optional<Compaction> pickForLevel(Version version, Busy busy, LevelScore levelScore) {
+    return levelScore.level() == 0
+        ? pickLevel0(version, busy, levelScore.index())
+        : pickLeastOverlapping(version, busy, levelScore.index(), levelScore.level());
   }
 
   /**
    * Compacts all of level 0 into the base level, so that no newer table ends up below an older one.
    */
-  private Optional<Compaction> level0(Version version, Busy busy, int index) {
+  private Optional<Compaction> pickLevel0(Version version, Busy busy, int index) {
     List<TableMeta> upper = version.level(index, 0);
     if (busy.hasAny(upper)) {
       return Optional.empty();
@@ -234,7 +235,8 @@ public final class CompactionPicker {
    * Picks the table with the least overlap in the next level relative to its size. Tombstones
    * inflate that size, because they free space. Neighbours that add no overlap are included.
    */
-  private Optional<Compaction> down(Version version, Busy busy, int index, int level) {
+  private Optional<Compaction> pickLeastOverlapping(
+      Version version, Busy busy, int index, int level) {
     List<TableMeta> tables = version.level(index, level);
     int best = -1;
     double bestRatio = Double.MAX_VALUE;
@@ -252,10 +254,10 @@ public final class CompactionPicker {
         best = i;
       }
     }
-    return best < 0 ? Optional.empty() : widened(version, busy, index, level, best);
+    return best < 0 ? Optional.empty() : expandInputs(version, busy, index, level, best);
   }
 
-  private Optional<Compaction> widened(
+  private Optional<Compaction> expandInputs(
       Version version, Busy busy, int index, int level, int place) {
     List<TableMeta> tables = version.level(index, level);
     List<TableMeta> lower = version.overlapping(index, level + 1, tables.get(place).span());
@@ -263,12 +265,12 @@ public final class CompactionPicker {
     int to = place + 1;
     while (to - from < MAX_UPPER_TABLES
         && to < tables.size()
-        && joins(version, busy, index, level, tables.subList(from, to + 1), lower)) {
+        && hasSameOverlap(version, busy, index, level, tables.subList(from, to + 1), lower)) {
       to++;
     }
     while (to - from < MAX_UPPER_TABLES
         && from > 0
-        && joins(version, busy, index, level, tables.subList(from - 1, to), lower)) {
+        && hasSameOverlap(version, busy, index, level, tables.subList(from - 1, to), lower)) {
       from--;
     }
     List<TableMeta> upper = tables.subList(from, to);
@@ -280,7 +282,7 @@ public final class CompactionPicker {
   }
 
   /** Whether the expanded inputs are idle and overlap exactly the same lower tables. */
-  private static boolean joins(
+  private static boolean hasSameOverlap(
       Version version,
       Busy busy,
       int index,
@@ -293,11 +295,11 @@ public final class CompactionPicker {
 
   // ---- tombstones
 
-  private Optional<Compaction> deletes(
+  private Optional<Compaction> pickByTombstones(
       Version version, Busy busy, int index, Circumstances circumstances) {
     boolean pressed = circumstances.pressed();
     if (pressed && version.level(index, 0).stream().anyMatch(CompactionPicker::hasDeletes)) {
-      Optional<Compaction> picked = level0(version, busy, index);
+      Optional<Compaction> picked = pickLevel0(version, busy, index);
       if (picked.isPresent()) {
         return picked;
       }
@@ -310,7 +312,8 @@ public final class CompactionPicker {
               .sorted(Comparator.comparingLong(TableMeta::tombstones).reversed())
               .toList();
       for (TableMeta table : dense) {
-        Optional<Compaction> picked = rid(version, busy, index, level, table, circumstances);
+        Optional<Compaction> picked =
+            purgeTombstones(version, busy, index, level, table, circumstances);
         if (picked.isPresent()) {
           return picked;
         }
@@ -319,7 +322,7 @@ public final class CompactionPicker {
     return Optional.empty();
   }
 
-  private Optional<Compaction> rid(
+  private Optional<Compaction> purgeTombstones(
       Version version,
       Busy busy,
       int index,
@@ -327,7 +330,7 @@ public final class CompactionPicker {
       TableMeta table,
       Circumstances circumstances) {
     List<TableMeta> upper = List.of(table);
-    if (!bottom(version, index, level, upper)) {
+    if (!isBottommost(version, index, level, upper)) {
       List<TableMeta> lower = version.overlapping(index, level + 1, table.span());
       return admissible(
           lower.isEmpty()
@@ -366,8 +369,8 @@ public final class CompactionPicker {
               : 0;
       merge |= overlap > OutputCuts.MAX_OVERLAP_TABLES * tableBytes;
       merge |=
-          FEW_DELETES * (table.tombstones() + table.ranges()) > table.entries()
-              && bottom(version, index, output, List.of(table));
+          ENTRIES_PER_TOMBSTONE * (table.tombstones() + table.ranges()) > table.entries()
+              && isBottommost(version, index, output, List.of(table));
     }
     return new Compaction(merge ? Kind.MERGE : Kind.MOVE, index, level, output, upper, List.of());
   }
@@ -381,7 +384,8 @@ public final class CompactionPicker {
   }
 
   /** Whether no deeper level overlaps the tables' key range. */
-  private static boolean bottom(Version version, int index, int level, List<TableMeta> tables) {
+  private static boolean isBottommost(
+      Version version, int index, int level, List<TableMeta> tables) {
     Span span = Span.around(tables);
     for (int below = level + 1; below < Version.LEVELS; below++) {
       if (!version.overlapping(index, below, span).isEmpty()) {

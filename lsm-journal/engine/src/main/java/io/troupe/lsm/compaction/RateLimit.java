@@ -23,11 +23,11 @@ public final class RateLimit {
   private static final long MAX_DEBT_BYTES = 8L << 20;
 
   private double tokens = BURST_BYTES;
-  private long at;
+  private long lastRefillNanos;
   private double rate = MIN_BYTES_PER_SECOND;
 
   public RateLimit(long nowNanos) {
-    this.at = nowNanos;
+    this.lastRefillNanos = nowNanos;
   }
 
   /** Charges the bytes written by a flush. */
@@ -50,7 +50,7 @@ public final class RateLimit {
   }
 
   private void refill(long nowNanos) {
-    tokens = Math.min(BURST_BYTES, tokens + Math.max(0, nowNanos - at) / 1e9 * rate);
-    at = nowNanos;
+    tokens = Math.min(BURST_BYTES, tokens + Math.max(0, nowNanos - lastRefillNanos) / 1e9 * rate);
+    lastRefillNanos = nowNanos;
   }
 }

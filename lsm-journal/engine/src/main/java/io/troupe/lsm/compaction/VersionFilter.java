@@ -30,9 +30,9 @@ public final class VersionFilter implements EntryCursor {
 
   private byte[] key = new byte[64]; // key of the current group of versions
   private int keyLength; // 0 initially, which matches no key
-  private int stratum;
+  private int stripe;
   private boolean complete; // the rest of the group is hidden
-  private boolean ahead; // the source is on an unprocessed version
+  private boolean hasPendingEntry; // the source is on an unprocessed version
 
   private boolean summed; // the current entry is a sum, not the source's entry
   private byte summedKind;
@@ -62,7 +62,7 @@ public final class VersionFilter implements EntryCursor {
           int count = 0;
           int last = -1;
           for (long sequence : descending) {
-            int at = stratum(snapshots, sequence);
+            int at = stripe(snapshots, sequence);
             if (at != last && !(at == 0 && !deeper.overlaps(from, to))) {
               kept[count++] = sequence;
             }
@@ -75,24 +75,24 @@ public final class VersionFilter implements EntryCursor {
   @Override
   public boolean next() throws IOException {
     summed = false;
-    while (ahead || source.next()) {
-      ahead = false;
-      int at = stratum(snapshots, source.sequence());
+    while (hasPendingEntry || source.next()) {
+      hasPendingEntry = false;
+      int at = stripe(snapshots, source.sequence());
       boolean same = isSameKey();
-      if (same && at == stratum && complete) {
+      if (same && at == stripe && complete) {
         continue;
       }
       if (!same) {
-        remember();
+        saveKey();
       }
-      stratum = at;
+      stripe = at;
       complete = true;
       if (isCovered(at)) {
         continue;
       }
       byte kind = source.kind();
       if (kind == Kind.MERGE) {
-        add();
+        sumDeltas();
         return true;
       }
       if (kind == Kind.DELETE && at == 0 && !deeper.mayHave(key, keyLength)) {
@@ -104,7 +104,7 @@ public final class VersionFilter implements EntryCursor {
   }
 
   /** Sums a counter delta with the older versions in its stripe. */
-  private void add() throws IOException {
+  private void sumDeltas() throws IOException {
     long total = Delta.at(source.valueMemory(), source.valueOffset());
     summedSequence = source.sequence();
     summedKind = Kind.MERGE;
@@ -117,10 +117,10 @@ public final class VersionFilter implements EntryCursor {
         }
         break;
       }
-      if (stratum(snapshots, source.sequence()) != stratum) {
+      if (stripe(snapshots, source.sequence()) != stripe) {
         break;
       }
-      if (isCovered(stratum) || source.kind() == Kind.DELETE) {
+      if (isCovered(stripe) || source.kind() == Kind.DELETE) {
         summedKind = Kind.PUT;
         break;
       }
@@ -135,7 +135,7 @@ public final class VersionFilter implements EntryCursor {
       }
       total += Delta.at(source.valueMemory(), source.valueOffset());
     }
-    ahead = more;
+    hasPendingEntry = more;
     Delta.put(sum, 0, total);
     summed = true;
   }
@@ -144,7 +144,7 @@ public final class VersionFilter implements EntryCursor {
     return Keys.same(key, keyLength, source.keyBuffer(), source.keyLength());
   }
 
-  private void remember() {
+  private void saveKey() {
     int length = source.keyLength();
     if (key.length < length) {
       key = new byte[2 * length];
@@ -164,7 +164,7 @@ public final class VersionFilter implements EntryCursor {
     return ranges.newest(key, keyLength, upTo) > source.sequence();
   }
 
-  private static int stratum(long[] snapshots, long sequence) {
+  private static int stripe(long[] snapshots, long sequence) {
     if (snapshots.length == 0) {
       return 0;
     }

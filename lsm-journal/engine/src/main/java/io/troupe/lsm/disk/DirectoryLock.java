@@ -34,7 +34,7 @@ final class DirectoryLock implements Closeable {
    *
    * @param shared true for a read-only shared lock, which requires an existing lock file
    */
-  static DirectoryLock take(Path path, boolean shared) throws IOException {
+  static DirectoryLock acquire(Path path, boolean shared) throws IOException {
     Path directory = path.toRealPath();
     if (!HELD.add(directory)) {
       throw new IOException(directory + " is open already in this process");
@@ -66,7 +66,7 @@ final class DirectoryLock implements Closeable {
   }
 
   /** Whether there is anything to lock: a directory that was never opened has no lock file. */
-  static boolean isPossible(Path directory) {
+  static boolean hasLockFile(Path directory) {
     return Files.exists(directory.resolve(FILE));
   }
 

@@ -47,7 +47,7 @@ public final class FileDisk implements Disk {
 
   @Override
   public DiskFile create(String name) throws IOException {
-    writable();
+    checkWritable();
     try {
       return new ChannelFile(
           directory.resolve(name),
@@ -76,18 +76,18 @@ public final class FileDisk implements Disk {
   @Override
   public DiskFile createLog(String name) throws IOException {
     create(name).close();
-    return LogFile.open(directory.resolve(name));
+    return UninterruptibleLogFile.open(directory.resolve(name));
   }
 
   @Override
   public DiskFile openLog(String name) throws IOException {
-    writable();
-    return LogFile.open(directory.resolve(name));
+    checkWritable();
+    return UninterruptibleLogFile.open(directory.resolve(name));
   }
 
   @Override
   public void rename(String from, String to) throws IOException {
-    writable();
+    checkWritable();
     try {
       Files.move(
           directory.resolve(from),
@@ -101,7 +101,7 @@ public final class FileDisk implements Disk {
 
   @Override
   public void delete(String name) throws IOException {
-    writable();
+    checkWritable();
     Files.deleteIfExists(directory.resolve(name));
   }
 
@@ -118,7 +118,7 @@ public final class FileDisk implements Disk {
 
   @Override
   public void sync() throws IOException {
-    writable();
+    checkWritable();
     sync(directory);
   }
 
@@ -155,9 +155,9 @@ public final class FileDisk implements Disk {
   @Override
   public Closeable lock() throws IOException {
     if (!readOnly) {
-      return DirectoryLock.take(directory, false);
+      return DirectoryLock.acquire(directory, false);
     }
-    return DirectoryLock.isPossible(directory) ? DirectoryLock.take(directory, true) : () -> {};
+    return DirectoryLock.hasLockFile(directory) ? DirectoryLock.acquire(directory, true) : () -> {};
   }
 
   @Override
@@ -165,7 +165,7 @@ public final class FileDisk implements Disk {
     if (!(target instanceof FileDisk other)) {
       return false;
     }
-    other.writable();
+    other.checkWritable();
     try {
       Files.createLink(other.directory.resolve(name), directory.resolve(name));
       return true;
@@ -179,7 +179,7 @@ public final class FileDisk implements Disk {
     }
   }
 
-  private void writable() throws IOException {
+  private void checkWritable() throws IOException {
     if (readOnly) {
       throw new IOException(directory + " is open for reading only");
     }
@@ -221,7 +221,7 @@ public final class FileDisk implements Disk {
     public void writeThrough(long offset, ByteBuffer source) throws IOException {
       if (mayWrite
           && channel.isOpen()
-          && FileRange.writeDirectly(path, offset, MemorySegment.ofBuffer(source))) {
+          && FileRangeSyscalls.writeDirectly(path, offset, MemorySegment.ofBuffer(source))) {
         source.position(source.limit());
       } else {
         write(offset, source);
@@ -248,17 +248,17 @@ public final class FileDisk implements Disk {
 
     @Override
     public void writeOut(long offset, long bytes) {
-      FileRange.beginWriteOut(path, offset, bytes);
+      FileRangeSyscalls.startWriteBack(path, offset, bytes);
     }
 
     @Override
     public void forget(long offset, long bytes) {
-      boolean ignored = FileRange.forget(path, offset, bytes);
+      boolean ignored = FileRangeSyscalls.dropFromPageCache(path, offset, bytes);
     }
 
     @Override
     public void punch(long offset, long bytes) {
-      FileRange.punch(path, offset, bytes);
+      FileRangeSyscalls.punchHole(path, offset, bytes);
     }
 
     @Override

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
  */
 public final class PageCache {
 
-  private static final int PIECE_BYTES = 1 << 20;
+  private static final int CHUNK_BYTES = 1 << 20;
 
   private PageCache() {}
 
@@ -19,13 +19,13 @@ public final class PageCache {
    * Crash-safe.
    */
   public static void writeAgain(DiskFile file, long from, long to) throws IOException {
-    ByteBuffer piece = ByteBuffer.allocate((int) Math.min(PIECE_BYTES, Math.max(0, to - from)));
-    for (long at = from; at < to; at += piece.limit()) {
-      piece.clear().limit((int) Math.min(piece.capacity(), to - at));
-      if (file.read(at, piece) != piece.limit()) {
+    ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, Math.max(0, to - from)));
+    for (long at = from; at < to; at += chunk.limit()) {
+      chunk.clear().limit((int) Math.min(chunk.capacity(), to - at));
+      if (file.read(at, chunk) != chunk.limit()) {
         throw new IOException("a file was truncated while it was being read");
       }
-      file.write(at, piece.flip());
+      file.write(at, chunk.flip());
     }
     file.force();
   }

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 /** Reads and atomically replaces small files. */
 public final class WholeFile {
 
-  private static final String NEW = ".tmp"; // leftovers are deleted at the next open
+  private static final String TEMP_SUFFIX = ".tmp"; // leftovers are deleted at the next open
 
   private WholeFile() {}
 
@@ -21,7 +21,7 @@ public final class WholeFile {
 
   /** Creates or replaces a file atomically and durably. */
   public static void replace(Disk disk, String name, ByteBuffer bytes) throws IOException {
-    String fresh = name + NEW;
+    String fresh = name + TEMP_SUFFIX;
     disk.delete(fresh);
     try (DiskFile file = disk.create(fresh)) {
       file.write(0, bytes);

@@ -97,7 +97,7 @@ public final class MergeCursor implements EntryCursor {
       if (!heap[0].next()) {
         heap[0] = heap[--size];
       }
-      sink(0);
+      siftDown(0);
       return size > 0;
     }
     started = true;
@@ -107,7 +107,7 @@ public final class MergeCursor implements EntryCursor {
       }
     }
     for (int i = size / 2 - 1; i >= 0; i--) {
-      sink(i);
+      siftDown(i);
     }
     return size > 0;
   }
@@ -159,7 +159,7 @@ public final class MergeCursor implements EntryCursor {
     }
   }
 
-  private void sink(int start) {
+  private void siftDown(int start) {
     int i = start;
     while (true) {
       int child = 2 * i + 1;

@@ -10,7 +10,7 @@ public final class MemoryBudget {
 
   private final long bytes;
   private final AtomicLong used = new AtomicLong();
-  private volatile Runnable spare = () -> {};
+  private volatile Runnable reclaimer = () -> {};
 
   public MemoryBudget(long bytes) {
     this.bytes = bytes;
@@ -27,7 +27,7 @@ public final class MemoryBudget {
    * @param givesBack may be called on any thread
    */
   public void keepsSpare(Runnable givesBack) {
-    spare = givesBack;
+    reclaimer = givesBack;
   }
 
   /** Charges a mandatory allocation, even beyond the budget. */
@@ -53,7 +53,7 @@ public final class MemoryBudget {
     if (used.get() <= bytes) {
       return false;
     }
-    spare.run();
+    reclaimer.run();
     return used.get() > bytes;
   }
 

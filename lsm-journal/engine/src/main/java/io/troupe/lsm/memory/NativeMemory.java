@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
 public final class NativeMemory {
 
   /** How long to retry before the allocation, and with it the store, fails. */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** The JVM itself waits for half a second, and collects garbage, before it throws. */
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long RETRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private NativeMemory() {}
 
   /** Allocates a zeroed buffer, which the garbage collector frees. */
   public static ByteBuffer buffer(int bytes) {
-    return patiently(() -> ByteBuffer.allocateDirect(bytes));
+    return allocateWithRetry(() -> ByteBuffer.allocateDirect(bytes));
   }
 
   /** Like {@link #buffer}, but returns null instead of retrying. */
@@ -48,7 +48,7 @@ public final class NativeMemory {
 
   /** Allocates a zeroed segment, which the garbage collector frees. */
   public static MemorySegment segment(long bytes, long alignment) {
-    return patiently(() -> Arena.ofAuto().allocate(bytes, alignment));
+    return allocateWithRetry(() -> Arena.ofAuto().allocate(bytes, alignment));
   }
 
   /**
@@ -87,16 +87,16 @@ public final class NativeMemory {
     return set > 0 ? set : Runtime.getRuntime().maxMemory(); // the JVM's default
   }
 
-  private static <T> T patiently(Supplier<T> allocation) {
+  private static <T> T allocateWithRetry(Supplier<T> allocation) {
     long begun = System.nanoTime();
     while (true) {
       try {
         return allocation.get();
       } catch (OutOfMemoryError e) {
-        if (!isNative(e) || System.nanoTime() - begun > PATIENCE_NANOS) {
+        if (!isNative(e) || System.nanoTime() - begun > TIMEOUT_NANOS) {
           throw e;
         }
-        LockSupport.parkNanos(PAUSE_NANOS);
+        LockSupport.parkNanos(RETRY_PAUSE_NANOS);
       }
     }
   }

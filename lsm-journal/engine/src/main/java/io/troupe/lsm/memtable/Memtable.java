@@ -23,10 +23,10 @@ public final class Memtable {
   private static final @Nullable GrowingTombstones[] NO_RANGES = new GrowingTombstones[0];
 
   private final long firstSegment;
-  private final Slabs slabs;
-  private final Slabs.Filler nodes;
-  private final Slabs.Filler data;
-  private final AtomicInteger users = new AtomicInteger();
+  private final MemtableArena memtableArena;
+  private final MemtableArena.BumpAllocator nodes;
+  private final MemtableArena.BumpAllocator data;
+  private final AtomicInteger references = new AtomicInteger();
   private volatile @Nullable SkipList[] lists = NONE;
   private volatile @Nullable GrowingTombstones[] ranges = NO_RANGES;
   private volatile long rangeBytes;
@@ -40,9 +40,9 @@ public final class Memtable {
    */
   public Memtable(long firstSegment, SlabPool pool) {
     this.firstSegment = firstSegment;
-    this.slabs = new Slabs(pool);
-    this.nodes = slabs.new Filler();
-    this.data = slabs.new Filler();
+    this.memtableArena = new MemtableArena(pool);
+    this.nodes = memtableArena.new BumpAllocator();
+    this.data = memtableArena.new BumpAllocator();
   }
 
   /** Inserts an operation, copying its key and value. Writer only. */
@@ -55,7 +55,7 @@ public final class Memtable {
     @Nullable SkipList[] known = lists;
     SkipList list = index < known.length ? known[index] : null;
     if (list == null) {
-      list = new SkipList(slabs, nodes, data);
+      list = new SkipList(memtableArena, nodes, data);
       known = Arrays.copyOf(known, Math.max(known.length, index + 1));
       known[index] = list;
       lists = known;
@@ -112,18 +112,18 @@ public final class Memtable {
 
   /** Returns the allocated bytes, including unused ones. */
   public long bytes() {
-    return slabs.bytes() + rangeBytes;
+    return memtableArena.bytes() + rangeBytes;
   }
 
   /** Adds a view's reference. */
   public void retain() {
-    users.incrementAndGet();
+    references.incrementAndGet();
   }
 
   /** Drops a view's reference, and recycles the memory after the last one. */
   public void release() {
-    if (users.decrementAndGet() == 0) {
-      slabs.release();
+    if (references.decrementAndGet() == 0) {
+      memtableArena.release();
     }
   }
 

@@ -1,6 +1,6 @@
 package io.troupe.lsm.memtable;
 
-import static io.troupe.lsm.memtable.Slabs.ALL;
+import static io.troupe.lsm.memtable.MemtableArena.ALL;
 
 import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.Found;
@@ -24,10 +24,10 @@ import java.util.Arrays;
  * </pre>
  *
  * <p>The prefix is the key's first eight bytes ({@link Keys#prefix}); data and links are {@link
- * Slabs} addresses. Nodes are stored together, apart from keys and values, so a search touches only
- * nodes unless prefixes are equal, and two of three nodes share a cache line with another. The
- * writer publishes a node by release-storing the links to it, lowest level first. Readers
- * acquire-load the links, and therefore see the complete node and data.
+ * MemtableArena} addresses. Nodes are stored together, apart from keys and values, so a search
+ * touches only nodes unless prefixes are equal, and two of three nodes share a cache line with
+ * another. The writer publishes a node by release-storing the links to it, lowest level first.
+ * Readers acquire-load the links, and therefore see the complete node and data.
  *
  * <p>The writer remembers the path of its last insertion (a finger), so sequential keys, such as a
  * journal's, need no search from the top.
@@ -53,22 +53,25 @@ public final class SkipList {
   private static final VarHandle ARRAY_LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-  private final Slabs slabs;
-  private final Slabs.Filler nodes;
-  private final Slabs.Filler data;
+  private final MemtableArena memtableArena;
+  private final MemtableArena.BumpAllocator nodes;
+  private final MemtableArena.BumpAllocator data;
   private final int head;
   private final int[] finger = new int[MAX_HEIGHT];
   private long random = 0x9e3779b97f4a7c15L;
   private int size;
 
-  SkipList(Slabs slabs, Slabs.Filler nodes, Slabs.Filler data) {
-    this.slabs = slabs;
+  SkipList(
+      MemtableArena memtableArena,
+      MemtableArena.BumpAllocator nodes,
+      MemtableArena.BumpAllocator data) {
+    this.memtableArena = memtableArena;
     this.nodes = nodes;
     this.data = data;
     this.head = nodes.allocate(LINKS + MAX_HEIGHT * Integer.BYTES);
-    slabs
+    memtableArena
         .memory(head)
-        .asSlice(slabs.offset(head), LINKS + MAX_HEIGHT * Integer.BYTES)
+        .asSlice(memtableArena.offset(head), LINKS + MAX_HEIGHT * Integer.BYTES)
         .fill((byte) 0);
     Arrays.fill(finger, head);
   }
@@ -106,15 +109,15 @@ public final class SkipList {
         && longAt(next, SEQUENCE) == sequence
         && isKey(next, prefix, key, keyAt, keyLength)) {
       // Overwriting is safe: until the sequence number is published, readers access only the key.
-      long offset = slabs.place(next);
+      long offset = memtableArena.nativeAddress(next);
       ALL.set(ValueLayout.JAVA_INT, offset + VALUE_LENGTH, valueLength);
       ALL.set(ValueLayout.JAVA_BYTE, offset + KIND, kind);
       INT.setRelease(ALL, offset + DATA, stored);
       return;
     }
-    int height = height();
+    int height = randomHeight();
     int node = nodes.allocate(LINKS + height * Integer.BYTES);
-    long offset = slabs.place(node);
+    long offset = memtableArena.nativeAddress(node);
     ALL.set(ValueLayout.JAVA_LONG, offset + PREFIX, prefix);
     ALL.set(ValueLayout.JAVA_LONG, offset + SEQUENCE, sequence);
     ALL.set(ValueLayout.JAVA_INT, offset + DATA, stored);
@@ -127,7 +130,7 @@ public final class SkipList {
     }
     for (int i = 0; i < height; i++) {
       int previous = finger[i];
-      INT.setRelease(ALL, slabs.place(previous) + LINKS + 4L * i, node);
+      INT.setRelease(ALL, memtableArena.nativeAddress(previous) + LINKS + 4L * i, node);
       finger[i] = node;
     }
     size++;
@@ -141,21 +144,21 @@ public final class SkipList {
   /**
    * Finds the newest version of a key up to {@code sequence}.
    *
-   * @param answer receives the version
+   * @param result receives the version
    * @return whether a version was found
    */
-  public boolean find(byte[] key, long sequence, Found answer) {
+  public boolean find(byte[] key, long sequence, Found result) {
     long prefix = prefix(key, 0, key.length);
     int node = next(predecessor(key, key.length, prefix, sequence), 0);
     if (node == 0 || !isKey(node, prefix, key, 0, key.length)) {
       return false;
     }
     int stored = data(node);
-    answer.set(
+    result.set(
         kind(node),
         longAt(node, SEQUENCE),
-        slabs.memory(stored),
-        slabs.offset(stored) + key.length,
+        memtableArena.memory(stored),
+        memtableArena.offset(stored) + key.length,
         valueLength(node));
     return true;
   }
@@ -199,28 +202,28 @@ public final class SkipList {
   // ---- the fields of a node
 
   private int next(int node, int level) {
-    return (int) INT.getAcquire(ALL, slabs.place(node) + LINKS + 4L * level);
+    return (int) INT.getAcquire(ALL, memtableArena.nativeAddress(node) + LINKS + 4L * level);
   }
 
   private long longAt(int node, int field) {
-    return ALL.get(ValueLayout.JAVA_LONG, slabs.place(node) + field);
+    return ALL.get(ValueLayout.JAVA_LONG, memtableArena.nativeAddress(node) + field);
   }
 
   /** Address of key and value. */
   private int data(int node) {
-    return (int) INT.getAcquire(ALL, slabs.place(node) + DATA);
+    return (int) INT.getAcquire(ALL, memtableArena.nativeAddress(node) + DATA);
   }
 
   private int keyLength(int node) {
-    return ALL.get(ValueLayout.JAVA_SHORT, slabs.place(node) + KEY_LENGTH) & 0xffff;
+    return ALL.get(ValueLayout.JAVA_SHORT, memtableArena.nativeAddress(node) + KEY_LENGTH) & 0xffff;
   }
 
   private int valueLength(int node) {
-    return ALL.get(ValueLayout.JAVA_INT, slabs.place(node) + VALUE_LENGTH);
+    return ALL.get(ValueLayout.JAVA_INT, memtableArena.nativeAddress(node) + VALUE_LENGTH);
   }
 
   private byte kind(int node) {
-    return ALL.get(ValueLayout.JAVA_BYTE, slabs.place(node) + KIND);
+    return ALL.get(ValueLayout.JAVA_BYTE, memtableArena.nativeAddress(node) + KIND);
   }
 
   // ---- order
@@ -246,7 +249,7 @@ public final class SkipList {
     int common = Math.min(nodeLength, keyLength);
     if (common > Long.BYTES) {
       int stored = data(node);
-      long at = slabs.place(stored);
+      long at = memtableArena.nativeAddress(stored);
       int i = Long.BYTES;
       for (; i + Long.BYTES <= common; i += Long.BYTES) {
         long a = ALL.get(BIG_LONG, at + i);
@@ -330,12 +333,13 @@ public final class SkipList {
   /** Copies the key and the value, which are adjacent in the encoded operation. */
   private int store(byte[] operation, int keyAt, int bytes) {
     int stored = data.allocate(bytes);
-    MemorySegment.copy(operation, keyAt, ALL, ValueLayout.JAVA_BYTE, slabs.place(stored), bytes);
+    MemorySegment.copy(
+        operation, keyAt, ALL, ValueLayout.JAVA_BYTE, memtableArena.nativeAddress(stored), bytes);
     return stored;
   }
 
   /** Returns 1 with probability 3/4, 2 with probability 3/16, and so on. */
-  private int height() {
+  private int randomHeight() {
     random ^= random << 13;
     random ^= random >>> 7;
     random ^= random << 17;
@@ -375,7 +379,8 @@ public final class SkipList {
         key = new byte[Math.max(keyLength, 2 * key.length)];
       }
       stored = list.data(current);
-      MemorySegment.copy(ALL, ValueLayout.JAVA_BYTE, list.slabs.place(stored), key, 0, keyLength);
+      MemorySegment.copy(
+          ALL, ValueLayout.JAVA_BYTE, list.memtableArena.nativeAddress(stored), key, 0, keyLength);
       return true;
     }
 
@@ -402,13 +407,13 @@ public final class SkipList {
     @Override
     public MemorySegment valueMemory() {
       node();
-      return list.slabs.memory(stored);
+      return list.memtableArena.memory(stored);
     }
 
     @Override
     public long valueOffset() {
       node();
-      return list.slabs.offset(stored) + keyLength;
+      return list.memtableArena.offset(stored) + keyLength;
     }
 
     @Override

@@ -21,7 +21,7 @@ public final class SlabPool {
   private static final int MIN_SLAB_BYTES = 512;
 
   /** Enough slabs that the partly filled last ones waste little memory. */
-  private static final int SLABS = 16;
+  private static final int SLABS_PER_MEMTABLE = 16;
 
   private static final int ALIGNMENT = 64; // cache lines
   private static final boolean POISON = SlabPool.class.desiredAssertionStatus();
@@ -48,7 +48,7 @@ public final class SlabPool {
    */
   public SlabPool(long memtableBytes, MemoryBudget memory) {
     this.memory = memory;
-    long wanted = Long.highestOneBit(Math.max(1, memtableBytes / SLABS));
+    long wanted = Long.highestOneBit(Math.max(1, memtableBytes / SLABS_PER_MEMTABLE));
     this.slabBytes = Math.clamp(wanted, MIN_SLAB_BYTES, MAX_SLAB_BYTES);
     this.maxSpare = (int) Math.min(1024, memtableBytes / slabBytes + 2);
   }
@@ -59,25 +59,25 @@ public final class SlabPool {
   }
 
   /** Returns a slab with undefined contents. */
-  MemorySegment take() {
+  MemorySegment acquire() {
     synchronized (this) {
       MemorySegment used = spare.poll();
       if (used != null) {
         return used;
       }
     }
-    return fresh(slabBytes);
+    return allocate(slabBytes);
   }
 
   /** Allocates new memory. Sizes other than the slab size are never pooled. */
-  MemorySegment fresh(long bytes) {
+  MemorySegment allocate(long bytes) {
     MemorySegment fresh = NativeMemory.segment(bytes, ALIGNMENT);
     memory.take(bytes);
     return fresh;
   }
 
   /** Takes back a slab that has no readers. */
-  void giveBack(MemorySegment slab) {
+  void release(MemorySegment slab) {
     if (POISON) {
       slab.fill(POISONED);
     }
@@ -90,7 +90,7 @@ public final class SlabPool {
     memory.giveBack(slab.byteSize());
   }
 
-  synchronized int spare() {
+  synchronized int spareCount() {
     return spare.size();
   }
 }

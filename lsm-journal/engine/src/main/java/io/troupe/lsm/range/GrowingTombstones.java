@@ -12,13 +12,13 @@ import java.util.List;
  */
 public final class GrowingTombstones {
 
-  private record Counted(RangeTombstones list, int added, long bytes) {
-    static Counted of(RangeTombstones list, int added) {
-      return new Counted(list, added, list.bytes());
+  private record SizedList(RangeTombstones list, int added, long bytes) {
+    static SizedList of(RangeTombstones list, int added) {
+      return new SizedList(list, added, list.bytes());
     }
   }
 
-  private volatile List<Counted> lists = List.of(); // the largest first
+  private volatile List<SizedList> lists = List.of(); // the largest first
 
   /**
    * Adds a tombstone. Writer only.
@@ -26,13 +26,13 @@ public final class GrowingTombstones {
    * @return the change in memory use, in bytes; may be negative
    */
   public long add(RangeTombstone tombstone) {
-    List<Counted> before = lists;
-    List<Counted> next = new ArrayList<>(before);
-    var last = Counted.of(RangeTombstones.of(List.of(tombstone)), 1);
+    List<SizedList> before = lists;
+    List<SizedList> next = new ArrayList<>(before);
+    var last = SizedList.of(RangeTombstones.of(List.of(tombstone)), 1);
     while (!next.isEmpty() && next.getLast().added() <= last.added()) {
-      Counted previous = next.removeLast();
+      SizedList previous = next.removeLast();
       last =
-          Counted.of(
+          SizedList.of(
               RangeTombstones.union(List.of(previous.list(), last.list())),
               previous.added() + last.added());
     }
@@ -48,7 +48,7 @@ public final class GrowingTombstones {
   /** See {@link RangeTombstones#newest}. */
   public long newest(byte[] key, long upTo) {
     long newest = 0;
-    List<Counted> now = lists;
+    List<SizedList> now = lists;
     for (int i = 0; i < now.size(); i++) {
       newest = Math.max(newest, now.get(i).list().newest(key, upTo));
     }
@@ -57,20 +57,20 @@ public final class GrowingTombstones {
 
   /** Returns the union of the current tombstones. */
   public RangeTombstones all() {
-    List<Counted> now = lists;
+    List<SizedList> now = lists;
     return now.isEmpty()
         ? RangeTombstones.NONE
-        : RangeTombstones.union(now.stream().map(Counted::list).toList());
+        : RangeTombstones.union(now.stream().map(SizedList::list).toList());
   }
 
   /** Returns the current lists without merging them. */
   public List<RangeTombstones> lists() {
-    return lists.stream().map(Counted::list).toList();
+    return lists.stream().map(SizedList::list).toList();
   }
 
-  private static long bytes(List<Counted> lists) {
+  private static long bytes(List<SizedList> lists) {
     long bytes = 0;
-    for (Counted list : lists) {
+    for (SizedList list : lists) {
       bytes += list.bytes();
     }
     return bytes;

@@ -38,10 +38,10 @@ public final class RangeTombstones {
     }
     List<RangeTombstone> sorted = new ArrayList<>(tombstones);
     sorted.sort(Comparator.comparing(RangeTombstone::from, Arrays::compareUnsigned));
-    var cuts = new TreeSet<byte[]>(Arrays::compareUnsigned);
+    var boundaries = new TreeSet<byte[]>(Arrays::compareUnsigned);
     for (RangeTombstone tombstone : sorted) {
-      cuts.add(tombstone.from());
-      cuts.add(tombstone.to());
+      boundaries.add(tombstone.from());
+      boundaries.add(tombstone.to());
     }
     var result = new Builder();
     var open =
@@ -50,13 +50,13 @@ public final class RangeTombstones {
     var live = new TreeSet<Long>(Comparator.reverseOrder());
     int next = 0;
     byte[] start = new byte[0];
-    for (byte[] cut : cuts) {
+    for (byte[] boundary : boundaries) {
       if (!live.isEmpty()) {
-        result.add(start, cut, live.stream().mapToLong(Long::longValue).toArray());
+        result.add(start, boundary, live.stream().mapToLong(Long::longValue).toArray());
       }
       boolean ended = false;
       for (RangeTombstone first = open.peek();
-          first != null && Arrays.compareUnsigned(first.to(), cut) <= 0;
+          first != null && Arrays.compareUnsigned(first.to(), boundary) <= 0;
           first = open.peek()) {
         open.remove();
         ended = true;
@@ -65,12 +65,12 @@ public final class RangeTombstones {
         live.clear(); // rebuild: tombstones of one batch share a sequence number
         open.forEach(tombstone -> live.add(tombstone.sequence()));
       }
-      while (next < sorted.size() && Arrays.equals(sorted.get(next).from(), cut)) {
+      while (next < sorted.size() && Arrays.equals(sorted.get(next).from(), boundary)) {
         RangeTombstone tombstone = sorted.get(next++);
         open.add(tombstone);
         live.add(tombstone.sequence());
       }
-      start = cut;
+      start = boundary;
     }
     return result.build();
   }
@@ -197,7 +197,7 @@ public final class RangeTombstones {
   /** Returns the tombstones clipped to a range. A null {@code end} means no upper bound. */
   public RangeTombstones within(byte[] first, byte @Nullable [] end) {
     var result = new Builder();
-    for (int i = reaching(first); i < from.length; i++) {
+    for (int i = firstEndingAfter(first); i < from.length; i++) {
       if (end != null && Arrays.compareUnsigned(from[i], end) >= 0) {
         break;
       }
@@ -209,7 +209,7 @@ public final class RangeTombstones {
   }
 
   /** Returns the index of the first fragment that ends after a key. */
-  private int reaching(byte[] key) {
+  private int firstEndingAfter(byte[] key) {
     int low = 0;
     int high = to.length;
     while (low < high) {

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * until enough consecutive units are free. Blocks loaded by a long scan are thus evicted before any
  * that were read again.
  *
- * <p>{@link Block} explains why a reader never sees reused memory. Buckets are read without a lock
- * and modified under the shard's lock. A reader that races with an insertion or eviction at worst
- * reads the block from the file again.
+ * <p>{@link SstableBlock} explains why a reader never sees reused memory. Buckets are read without
+ * a lock and modified under the shard's lock. A reader that races with an insertion or eviction at
+ * worst reads the block from the file again.
  *
  * <p>Memory is freed by {@link #close} or when the cache is garbage collected. A reader that is
  * still active then gets an exception; it never accesses freed memory.
@@ -40,7 +40,7 @@ public final class BlockCache implements AutoCloseable {
   private static final int MAX_ROUNDS = 3;
 
   /** Backoff after a failed allocation, because the JVM takes half a second to report each one. */
-  private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long ALLOCATION_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final Arena arena = Arena.ofShared();
   private final Cleaner.Cleanable memory = CLEANER.register(this, arena::close);
@@ -52,26 +52,26 @@ public final class BlockCache implements AutoCloseable {
    * Creates a cache.
    *
    * @param maxBytes the off-heap capacity. Heap overhead is extra: about 80 bytes per block, plus
-   *     about the size of each index block for its {@link Guide}
+   *     about the size of each index block for its {@link IndexBlockPrefixTrie}
    */
   public BlockCache(long maxBytes) {
-    this(maxBytes, HugePages::allocate);
+    this(maxBytes, HugePageAllocator::allocate);
   }
 
-  interface Source {
+  interface ChunkAllocator {
     MemorySegment allocate(long bytes, Arena arena);
   }
 
-  BlockCache(long maxBytes, Source source) {
+  BlockCache(long maxBytes, ChunkAllocator chunkAllocator) {
     int count = Math.clamp(Long.highestOneBit(Math.max(1, maxBytes / SHARD_BYTES)), 1, MAX_SHARDS);
     shards = new Shard[count];
     for (int i = 0; i < count; i++) {
-      shards[i] = new Shard(maxBytes / count, arena, source);
+      shards[i] = new Shard(maxBytes / count, arena, chunkAllocator);
     }
   }
 
   /** Returns a pinned block, or null on a miss. */
-  @Nullable Block find(long table, long offset) {
+  @Nullable SstableBlock find(long table, long offset) {
     long hash = hash(table, offset);
     return shard(hash).find(hash, table, offset);
   }
@@ -80,7 +80,7 @@ public final class BlockCache implements AutoCloseable {
    * Allocates a pinned block, which is invisible until {@link #publish}. Returns null if it is too
    * large, all blocks are pinned, or native memory is exhausted.
    */
-  @Nullable Block allocate(long table, long offset, int bytes) {
+  @Nullable SstableBlock allocate(long table, long offset, int bytes) {
     return shard(hash(table, offset)).allocate(table, offset, bytes);
   }
 
@@ -88,13 +88,13 @@ public final class BlockCache implements AutoCloseable {
    * Makes a filled block visible. Returns it, or a copy that another thread published first,
    * pinned.
    */
-  Block publish(Block block) {
+  SstableBlock publish(SstableBlock block) {
     long hash = hash(block.table, block.offset);
     return shard(hash).publish(hash, block);
   }
 
   /** Frees an allocated block that could not be filled. */
-  void discard(Block block) {
+  void discard(SstableBlock block) {
     shard(hash(block.table, block.offset)).discard(block);
   }
 
@@ -118,7 +118,7 @@ public final class BlockCache implements AutoCloseable {
     memory.clean();
   }
 
-  void asked(boolean hit) {
+  void recordLookup(boolean hit) {
     (hit ? hits : misses).increment();
   }
 
@@ -153,29 +153,31 @@ public final class BlockCache implements AutoCloseable {
 
   private static final class Shard {
     private final Arena arena;
-    private final Source source;
+    private final ChunkAllocator chunkAllocator;
     private final int chunkUnits;
     private final @Nullable MemorySegment[] chunks;
-    private final @Nullable Block[] owners; // by first unit
-    private final AtomicReferenceArray<@Nullable Block> buckets;
-    private int hand;
+    private final @Nullable SstableBlock[] owners; // by first unit
+    private final AtomicReferenceArray<@Nullable SstableBlock> buckets;
+    private int clockHand;
     private int used;
-    private long refusedUntil = System.nanoTime();
+    private long backoffUntil = System.nanoTime();
 
-    Shard(long bytes, Arena arena, Source source) {
+    Shard(long bytes, Arena arena, ChunkAllocator chunkAllocator) {
       this.arena = arena;
-      this.source = source;
+      this.chunkAllocator = chunkAllocator;
       int parts = Math.toIntExact(Math.max(1, (bytes + CHUNK_BYTES - 1) / CHUNK_BYTES));
       chunkUnits = (int) (bytes / parts / UNIT_BYTES);
       int count = chunkUnits == 0 ? 0 : parts;
       chunks = new MemorySegment[count];
-      owners = new Block[count * chunkUnits];
+      owners = new SstableBlock[count * chunkUnits];
       buckets =
           new AtomicReferenceArray<>(Math.max(16, Integer.highestOneBit(owners.length / 4 + 1)));
     }
 
-    @Nullable Block find(long hash, long table, long offset) {
-      for (Block block = buckets.getAcquire(bucket(hash)); block != null; block = block.next) {
+    @Nullable SstableBlock find(long hash, long table, long offset) {
+      for (SstableBlock block = buckets.getAcquire(bucket(hash));
+          block != null;
+          block = block.next) {
         if (block.offset == offset && block.table == table && block.pin()) {
           return block;
         }
@@ -183,37 +185,37 @@ public final class BlockCache implements AutoCloseable {
       return null;
     }
 
-    synchronized @Nullable Block allocate(long table, long offset, int bytes) {
+    synchronized @Nullable SstableBlock allocate(long table, long offset, int bytes) {
       int units = Math.max(1, (bytes + UNIT_BYTES - 1) / UNIT_BYTES);
       if (2 * units > chunkUnits) {
         return null; // it would evict half a chunk and rarely fit
       }
-      int row = 0; // consecutive free units that the hand has just passed
+      int freeRun = 0; // consecutive free units that the hand has just passed
       for (int passed = 0; passed < MAX_ROUNDS * owners.length; ) {
-        if (hand == owners.length) {
-          hand = 0;
+        if (clockHand == owners.length) {
+          clockHand = 0;
         }
-        if (hand % chunkUnits == 0) {
-          row = 0;
+        if (clockHand % chunkUnits == 0) {
+          freeRun = 0;
         }
-        Block owner = owners[hand];
+        SstableBlock owner = owners[clockHand];
         int step = owner == null ? 1 : units(owner);
         if (owner != null && owner.tryEvict()) {
           unlink(owner);
           owner = null;
         }
-        row = owner == null ? row + step : 0;
-        hand += step;
+        freeRun = owner == null ? freeRun + step : 0;
+        clockHand += step;
         passed += step;
-        if (row >= units) {
-          int first = hand - row;
-          hand = first + units; // leave the rest of the run for the next allocation
+        if (freeRun >= units) {
+          int first = clockHand - freeRun;
+          clockHand = first + units; // leave the rest of the run for the next allocation
           MemorySegment chunk = chunk(first / chunkUnits);
           if (chunk == null) {
             return null;
           }
           var block =
-              new Block(chunk, first % chunkUnits * UNIT_BYTES, bytes, table, offset, first);
+              new SstableBlock(chunk, first % chunkUnits * UNIT_BYTES, bytes, table, offset, first);
           owners[first] = block;
           used += units;
           return block;
@@ -222,8 +224,8 @@ public final class BlockCache implements AutoCloseable {
       return null;
     }
 
-    synchronized Block publish(long hash, Block block) {
-      Block present = find(hash, block.table, block.offset);
+    synchronized SstableBlock publish(long hash, SstableBlock block) {
+      SstableBlock present = find(hash, block.table, block.offset);
       if (present != null) {
         free(block);
         return present;
@@ -234,13 +236,13 @@ public final class BlockCache implements AutoCloseable {
       return block;
     }
 
-    synchronized void discard(Block block) {
+    synchronized void discard(SstableBlock block) {
       free(block);
     }
 
-    synchronized void removeIf(Predicate<Block> forgotten) {
+    synchronized void removeIf(Predicate<SstableBlock> forgotten) {
       for (int unit = 0; unit < owners.length; unit++) {
-        Block owner = owners[unit];
+        SstableBlock owner = owners[unit];
         if (owner != null && forgotten.test(owner) && owner.drop()) {
           unlink(owner);
         }
@@ -252,7 +254,7 @@ public final class BlockCache implements AutoCloseable {
     }
 
     /** Frees an unpublished block. */
-    private void free(Block block) {
+    private void free(SstableBlock block) {
       block.release();
       if (!block.drop()) {
         throw new IllegalStateException("a block that is not published is pinned");
@@ -261,18 +263,18 @@ public final class BlockCache implements AutoCloseable {
       used -= units(block);
     }
 
-    private void unlink(Block gone) {
-      gone.leaveHome();
+    private void unlink(SstableBlock gone) {
+      gone.clearSlot();
       owners[gone.firstUnit] = null;
       used -= units(gone);
       int bucket = bucket(hash(gone.table, gone.offset));
-      Block before = buckets.getPlain(bucket);
+      SstableBlock before = buckets.getPlain(bucket);
       if (before == gone) {
         buckets.setRelease(bucket, gone.next);
         return;
       }
       while (before != null) {
-        Block next = before.next;
+        SstableBlock next = before.next;
         if (next == gone) {
           before.next = gone.next; // the evicted block keeps its link for concurrent readers
           return;
@@ -281,7 +283,7 @@ public final class BlockCache implements AutoCloseable {
       }
     }
 
-    private int units(Block block) {
+    private int units(SstableBlock block) {
       return Math.max(1, (block.length() + UNIT_BYTES - 1) / UNIT_BYTES);
     }
 
@@ -291,11 +293,13 @@ public final class BlockCache implements AutoCloseable {
 
     private @Nullable MemorySegment chunk(int number) {
       MemorySegment chunk = chunks[number];
-      if (chunk == null && refusedUntil - System.nanoTime() <= 0) {
-        chunk = NativeMemory.atOnce(() -> source.allocate((long) chunkUnits * UNIT_BYTES, arena));
+      if (chunk == null && backoffUntil - System.nanoTime() <= 0) {
+        chunk =
+            NativeMemory.atOnce(
+                () -> chunkAllocator.allocate((long) chunkUnits * UNIT_BYTES, arena));
         chunks[number] = chunk;
         if (chunk == null) {
-          refusedUntil = System.nanoTime() + REFUSED_NANOS;
+          backoffUntil = System.nanoTime() + ALLOCATION_BACKOFF_NANOS;
         }
       }
       return chunk;

@@ -28,15 +28,16 @@ public final class TableCache {
   private final Disk disk;
   private final BlockCache cache;
   private final int maxOpen;
-  private final ReadAhead readAhead;
-  private final ConcurrentHashMap<Long, Table> open = new ConcurrentHashMap<>();
+  private final ReadAheadBufferPool readAhead;
+  private final ConcurrentHashMap<Long, SstableReader> open = new ConcurrentHashMap<>();
   private final ArrayDeque<Long> order = new ArrayDeque<>();
 
   /** A direct-mapped cache of recently used open tables, indexed by table number. */
-  private final AtomicReferenceArray<@Nullable Table> recent =
+  private final AtomicReferenceArray<@Nullable SstableReader> recent =
       new AtomicReferenceArray<>(RECENT_TABLES);
 
-  private final ArrayBlockingQueue<SectionCodec> codecs = new ArrayBlockingQueue<>(MAX_IDLE_CODECS);
+  private final ArrayBlockingQueue<TableSectionCodec> codecs =
+      new ArrayBlockingQueue<>(MAX_IDLE_CODECS);
   private boolean closed;
 
   public TableCache(Disk disk, BlockCache cache, int maxOpen) {
@@ -52,10 +53,10 @@ public final class TableCache {
     this.disk = disk;
     this.cache = cache;
     this.maxOpen = maxOpen;
-    this.readAhead = new ReadAhead(memory);
+    this.readAhead = new ReadAheadBufferPool(memory);
   }
 
-  ReadAhead readAhead() {
+  ReadAheadBufferPool readAhead() {
     return readAhead;
   }
 
@@ -74,13 +75,13 @@ public final class TableCache {
    * Queries a table's Bloom filter for the key in the first {@code keyLength} bytes of the array.
    */
   public boolean mayHave(long table, byte[] key, int keyLength) throws IOException {
-    long hash = Bloom.hash(key, keyLength);
+    long hash = BlockedBloomFilter.hash(key, keyLength);
     return table(table).mayHave(key, keyLength, hash);
   }
 
   /** Hashes a key for {@link #find}, once for all tables. */
   public static long hash(byte[] key) {
-    return Bloom.hash(key);
+    return BlockedBloomFilter.hash(key);
   }
 
   /** Returns a table's range tombstones, which stay in memory while it is open. */
@@ -94,8 +95,8 @@ public final class TableCache {
    * @param keep whether to add blocks to the cache; if false, read-ahead starts immediately
    */
   public EntryCursor ascending(long table, byte[] from, boolean keep) throws IOException {
-    var cursor = new TableCursor(table(table), false, keep, readAhead);
-    return placed(
+    var cursor = new SstableCursor(table(table), false, keep, readAhead);
+    return seekOrClose(
         cursor,
         () -> {
           if (from.length == 0) {
@@ -108,21 +109,25 @@ public final class TableCache {
 
   /** The versions of a table before a key, in reverse order. */
   public EntryCursor descending(long table, byte[] to) throws IOException {
-    var cursor = new TableCursor(table(table), true, true, readAhead);
-    return placed(cursor, () -> cursor.seek(to));
+    var cursor = new SstableCursor(table(table), true, true, readAhead);
+    return seekOrClose(cursor, () -> cursor.seek(to));
   }
 
   /** All versions of a table, in reverse order. */
   public EntryCursor descending(long table) throws IOException {
-    var cursor = new TableCursor(table(table), true, true, readAhead);
-    return placed(cursor, cursor::toEnd);
+    var cursor = new SstableCursor(table(table), true, true, readAhead);
+    return seekOrClose(cursor, cursor::toEnd);
   }
 
   /** Reads a whole table to detect corruption. */
   public void verify(long number) throws IOException {
-    Table table = table(number);
-    for (int part = 0; part < table.fence().parts(); part++) {
-      filter(table, table.fence().filterOffset(part), table.fence().filterLength(part)).release();
+    SstableReader sstableReader = table(number);
+    for (int part = 0; part < sstableReader.fence().parts(); part++) {
+      filter(
+              sstableReader,
+              sstableReader.fence().filterOffset(part),
+              sstableReader.fence().filterLength(part))
+          .release();
     }
     try (EntryCursor all = ascending(number, new byte[0], false)) {
       while (all.next()) {
@@ -133,7 +138,7 @@ public final class TableCache {
 
   /** Closes a table that is about to be deleted. */
   public void forget(long table) throws IOException {
-    Table present = open.get(table);
+    SstableReader present = open.get(table);
     if (present != null) {
       drop(table, present);
     }
@@ -146,7 +151,7 @@ public final class TableCache {
       closed = true;
     }
     for (Long table : open.keySet()) {
-      Table present = open.get(table);
+      SstableReader present = open.get(table);
       if (present != null) {
         drop(table, present);
       }
@@ -160,51 +165,61 @@ public final class TableCache {
    * @param keep whether to add it to the cache
    * @param window the cursor's read-ahead window; null for a single block
    */
-  Block block(Table table, long offset, int length, boolean keep, @Nullable Window window)
+  SstableBlock block(
+      SstableReader sstableReader,
+      long offset,
+      int length,
+      boolean keep,
+      @Nullable TableReadAheadWindow window)
       throws IOException {
-    Block cached = cache.find(table.number(), offset);
-    cache.asked(cached != null);
-    return cached != null ? cached : load(table, offset, length, keep, true, window);
+    SstableBlock cached = cache.find(sstableReader.number(), offset);
+    cache.recordLookup(cached != null);
+    return cached != null ? cached : load(sstableReader, offset, length, keep, true, window);
   }
 
   /** Counts a hit that bypassed the cache lookup. */
-  void seen() {
-    cache.asked(true);
+  void recordHit() {
+    cache.recordLookup(true);
   }
 
   /** Returns a pinned filter. */
-  Block filter(Table table, long offset, int length) throws IOException {
-    Block cached = cache.find(table.number(), offset);
-    return cached != null ? cached : load(table, offset, length, true, false, null);
+  SstableBlock filter(SstableReader sstableReader, long offset, int length) throws IOException {
+    SstableBlock cached = cache.find(sstableReader.number(), offset);
+    return cached != null ? cached : load(sstableReader, offset, length, true, false, null);
   }
 
-  private Block load(
-      Table table, long offset, int length, boolean keep, boolean entries, @Nullable Window window)
+  private SstableBlock load(
+      SstableReader sstableReader,
+      long offset,
+      int length,
+      boolean keep,
+      boolean entries,
+      @Nullable TableReadAheadWindow window)
       throws IOException {
-    Table.check(table.name(), offset, length, table.sectionsEnd());
-    SectionCodec polled = codecs.poll();
-    SectionCodec codec = polled == null ? new SectionCodec() : polled;
+    SstableReader.checkBounds(sstableReader.name(), offset, length, sstableReader.sectionsEnd());
+    TableSectionCodec polled = codecs.poll();
+    TableSectionCodec codec = polled == null ? new TableSectionCodec() : polled;
     try {
       ByteBuffer bytes;
       if (window != null) {
-        bytes = window.section(this, table, offset, length, codec);
+        bytes = window.section(this, sstableReader, offset, length, codec);
       } else {
         bytes = codec.input(length);
-        read(table, offset, bytes);
+        read(sstableReader, offset, bytes);
         bytes.flip();
       }
-      int bodyLength = codec.verify(bytes, table.name(), table.number(), offset);
-      Block block = keep ? cache.allocate(table.number(), offset, bodyLength) : null;
+      int bodyLength = codec.verify(bytes, sstableReader.name(), sstableReader.number(), offset);
+      SstableBlock block = keep ? cache.allocate(sstableReader.number(), offset, bodyLength) : null;
       if (block == null) {
         MemorySegment memory =
             window != null && !keep ? window.body(bodyLength) : NativeMemory.segment(bodyLength, 1);
-        block = new Block(memory, 0, bodyLength, table.number(), offset, -1);
+        block = new SstableBlock(memory, 0, bodyLength, sstableReader.number(), offset, -1);
       }
       boolean done = false;
       try {
-        codec.decode(bytes, block.body(), table.name(), offset);
+        codec.decode(bytes, block.body(), sstableReader.name(), offset);
         if (entries) {
-          block.parse(table.name());
+          block.parse(sstableReader.name());
         }
         done = true;
       } finally {
@@ -222,14 +237,14 @@ public final class TableCache {
    * Fills a buffer from a table's file, reopening the file if it was closed. An interrupted read
    * closes the channel for all threads, so the interrupt is deferred until the read has succeeded.
    */
-  void read(Table table, long offset, ByteBuffer target) throws IOException {
+  void read(SstableReader sstableReader, long offset, ByteBuffer target) throws IOException {
     boolean interrupted = false;
     int position = target.position();
-    Table current = table;
+    SstableReader current = sstableReader;
     try {
       while (true) {
         if (!current.retain()) {
-          current = openTable(table.number());
+          current = openTable(sstableReader.number());
           continue;
         }
         try {
@@ -239,7 +254,7 @@ public final class TableCache {
         } catch (ClosedChannelException e) {
           interrupted |= Thread.interrupted();
           target.position(position);
-          drop(table.number(), current);
+          drop(sstableReader.number(), current);
         } finally {
           current.release();
         }
@@ -251,14 +266,15 @@ public final class TableCache {
     }
   }
 
-  private interface Placing {
+  private interface CursorSeek {
     void run() throws IOException;
   }
 
-  private static EntryCursor placed(TableCursor cursor, Placing placing) throws IOException {
+  private static EntryCursor seekOrClose(SstableCursor cursor, CursorSeek cursorSeek)
+      throws IOException {
     boolean done = false;
     try {
-      placing.run();
+      cursorSeek.run();
       done = true;
       return cursor;
     } finally {
@@ -269,11 +285,12 @@ public final class TableCache {
   }
 
   /**
-   * Returns a table, opening it if necessary. Concurrent eviction is harmless; see {@link Table}.
+   * Returns a table, opening it if necessary. Concurrent eviction is harmless; see {@link
+   * SstableReader}.
    */
-  private Table table(long number) throws IOException {
+  private SstableReader table(long number) throws IOException {
     int place = (int) number & (RECENT_TABLES - 1);
-    Table seen = recent.getAcquire(place);
+    SstableReader seen = recent.getAcquire(place);
     if (seen == null || seen.number() != number) {
       seen = openTable(number);
       recent.setRelease(place, seen);
@@ -284,8 +301,8 @@ public final class TableCache {
     return seen;
   }
 
-  private Table openTable(long number) throws IOException {
-    Table present = open.get(number);
+  private SstableReader openTable(long number) throws IOException {
+    SstableReader present = open.get(number);
     if (present != null) {
       return present;
     }
@@ -306,34 +323,34 @@ public final class TableCache {
   }
 
   /** Evicts a table unless another thread already has. */
-  private void drop(long number, Table table) throws IOException {
+  private void drop(long number, SstableReader sstableReader) throws IOException {
     boolean present;
     synchronized (order) {
-      present = open.remove(number, table);
+      present = open.remove(number, sstableReader);
       if (present) {
         order.remove(number);
       }
     }
     if (present) {
-      forgetRecent(number, table);
-      table.release();
+      forgetRecent(number, sstableReader);
+      sstableReader.release();
     }
   }
 
   /** Clears a closed table's slot, so that its file is reopened once rather than for each read. */
-  private void forgetRecent(long number, Table gone) {
+  private void forgetRecent(long number, SstableReader gone) {
     recent.compareAndSet((int) number & (RECENT_TABLES - 1), gone, null);
   }
 
   /** Opens a table outside the lock, because it may wait for the disk or for memory. */
-  private Table open(long number) throws IOException {
+  private SstableReader open(long number) throws IOException {
     synchronized (order) {
       requireOpen();
     }
-    Table opened = Table.open(disk, number, this);
+    SstableReader opened = SstableReader.open(disk, number, this);
     boolean kept = false;
     try {
-      Table used = keep(number, opened);
+      SstableReader used = register(number, opened);
       kept = used == opened;
       return used;
     } finally {
@@ -350,9 +367,9 @@ public final class TableCache {
   }
 
   /** Adds a table and returns it, or returns the one that another thread opened first. */
-  private Table keep(long number, Table opened) throws IOException {
+  private SstableReader register(long number, SstableReader opened) throws IOException {
     synchronized (order) {
-      Table present = open.get(number);
+      SstableReader present = open.get(number);
       if (present != null) {
         return present;
       }
@@ -361,7 +378,7 @@ public final class TableCache {
       order.add(number);
       while (order.size() > maxOpen) {
         Long oldest = order.remove();
-        Table candidate = open.get(oldest);
+        SstableReader candidate = open.get(oldest);
         if (candidate != null && (candidate == opened || candidate.referenced)) {
           candidate.referenced = false;
           order.add(oldest);

@@ -60,18 +60,18 @@ public final class TableSalvage {
   }
 
   /** A section's length and type according to the fence or an index block. */
-  private record Place(int length, boolean data) {}
+  private record SectionHint(int length, boolean data) {}
 
   /** Maximum length of a section whose start is unknown. Most blocks have 4 KiB. */
-  private static final int NEAR_BYTES = 64 << 10;
+  private static final int MAX_SEARCHED_SECTION_BYTES = 64 << 10;
 
   private final String name;
   private final long number;
   private final Visitor visitor;
-  private final SectionCodec codec = new SectionCodec();
-  private final SectionSearch search;
-  private final BlockWalk walk = new BlockWalk();
-  private final TreeMap<Long, Place> places = new TreeMap<>();
+  private final TableSectionCodec codec = new TableSectionCodec();
+  private final TableSectionBoundaryFinder search;
+  private final SstableBlockIterator walk = new SstableBlockIterator();
+  private final TreeMap<Long, SectionHint> sectionHints = new TreeMap<>();
   private ByteBuffer file = ByteBuffer.allocate(0);
   private int at;
   private int end; // of data blocks, filters and index blocks
@@ -82,7 +82,7 @@ public final class TableSalvage {
   private TableSalvage(long number, Visitor visitor) {
     this.number = number;
     this.name = TableFormat.fileName(number);
-    this.search = new SectionSearch(name, number, codec);
+    this.search = new TableSectionBoundaryFinder(name, number, codec);
     this.visitor = visitor;
   }
 
@@ -108,12 +108,12 @@ public final class TableSalvage {
   private OptionalInt run() throws IOException {
     int footerAt = Math.max(0, file.limit() - TableFormat.FOOTER_BYTES);
     Optional<TableFormat.Footer> footer = footer(footerAt);
-    Optional<Fence> fence = fence(footer, footerAt);
+    Optional<FencePointerIndex> fence = fence(footer, footerAt);
     end = footerAt;
     int rangesAt = -1;
     int rangesEnd = footerAt;
     if (fence.isPresent()) {
-      end = hints(fence.get());
+      end = collectHints(fence.get());
       rangesAt = end;
       rangesEnd = fenceAt(footer, footerAt);
     } else if (footer.isPresent() && isWithin(footer.get().fenceOffset())) {
@@ -125,8 +125,8 @@ public final class TableSalvage {
     }
     sections();
     // The file may have been truncated anywhere, even at a section boundary.
-    boolean cut = fence.isEmpty() && footer.isEmpty();
-    if (lostAt >= 0 || cut) {
+    boolean truncated = fence.isEmpty() && footer.isEmpty();
+    if (lostAt >= 0 || truncated) {
       visitor.lost(lostAt >= 0 ? lostAt : at, last, Optional.empty());
     }
     if (rangesAt >= 0 && rangesAt < rangesEnd) {
@@ -162,7 +162,7 @@ public final class TableSalvage {
     return trailer < 0 ? -1 : trailer - file.getInt(trailer);
   }
 
-  private Optional<Fence> fence(Optional<TableFormat.Footer> footer, int footerAt)
+  private Optional<FencePointerIndex> fence(Optional<TableFormat.Footer> footer, int footerAt)
       throws IOException {
     int from = fenceAt(footer, footerAt);
     if (from < 0 || from >= footerAt || !verifies(from, footerAt - from)) {
@@ -171,9 +171,9 @@ public final class TableSalvage {
     try {
       ByteBuffer bytes =
           ByteBuffer.wrap(body(from, footerAt - from).toArray(ValueLayout.JAVA_BYTE));
-      Fence fence = Fence.decode(bytes);
+      FencePointerIndex fence = FencePointerIndex.decode(bytes);
       // In a truncated file, this may be some other section.
-      return bytes.hasRemaining() || !isInFrontOf(from, fence)
+      return bytes.hasRemaining() || !endsBefore(from, fence)
           ? Optional.empty()
           : Optional.of(fence);
     } catch (CorruptionException | BufferUnderflowException e) {
@@ -182,27 +182,27 @@ public final class TableSalvage {
   }
 
   /** Whether all parts that a fence references precede the given offset. */
-  private static boolean isInFrontOf(int place, Fence fence) {
+  private static boolean endsBefore(int place, FencePointerIndex fence) {
     for (int part = 0; part < fence.parts(); part++) {
-      if (!isInFrontOf(place, fence.filterOffset(part), fence.filterLength(part))
-          || !isInFrontOf(place, fence.indexOffset(part), fence.indexLength(part))) {
+      if (!endsBefore(place, fence.filterOffset(part), fence.filterLength(part))
+          || !endsBefore(place, fence.indexOffset(part), fence.indexLength(part))) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean isInFrontOf(int place, long offset, int length) {
+  private static boolean endsBefore(int place, long offset, int length) {
     return offset >= 0 && length >= 0 && offset <= place - length;
   }
 
   /** Records the known section locations and returns the end of the last part. */
-  private int hints(Fence fence) throws IOException {
+  private int collectHints(FencePointerIndex fence) throws IOException {
     int behind = 0;
     for (int part = 0; part < fence.parts(); part++) {
       int indexAt = (int) fence.indexOffset(part);
-      places.put(fence.filterOffset(part), new Place(fence.filterLength(part), false));
-      places.put((long) indexAt, new Place(fence.indexLength(part), false));
+      sectionHints.put(fence.filterOffset(part), new SectionHint(fence.filterLength(part), false));
+      sectionHints.put((long) indexAt, new SectionHint(fence.indexLength(part), false));
       behind = indexAt + fence.indexLength(part);
       if (verifies(indexAt, fence.indexLength(part))) {
         blocks(indexAt, fence.indexLength(part));
@@ -212,38 +212,39 @@ public final class TableSalvage {
   }
 
   private void blocks(int indexAt, int length) throws IOException {
-    walk.take(block(indexAt, length));
+    walk.attach(block(indexAt, length));
     while (walk.next()) {
       MemorySegment memory = walk.memory();
       int place = walk.valueOffset();
-      long offset = BlockBytes.longVarint(memory, place);
+      long offset = BlockEntryDecoder.longVarint(memory, place);
       while (memory.get(ValueLayout.JAVA_BYTE, place) < 0) {
         place++;
       }
-      places.put(offset, new Place((int) BlockBytes.longVarint(memory, place + 1), true));
+      sectionHints.put(
+          offset, new SectionHint((int) BlockEntryDecoder.longVarint(memory, place + 1), true));
     }
     walk.release();
   }
 
   private void sections() throws IOException {
     while (at < end) {
-      Place place = places.get((long) at);
+      SectionHint sectionHint = sectionHints.get((long) at);
       int length =
-          place == null
-              ? search.lengthAt(limited(next()), at, at)
-              : verifies(at, place.length()) ? place.length() : 0;
+          sectionHint == null
+              ? search.lengthAt(limited(nextKnownSection()), at, at)
+              : verifies(at, sectionHint.length()) ? sectionHint.length() : 0;
       if (length > 0) {
-        section(length, place);
+        section(length, sectionHint);
         at += length;
       } else {
-        gap(place);
+        skipCorruptSection(sectionHint);
       }
     }
   }
 
   /** Returns the next known section offset. */
-  private int next() {
-    Map.Entry<Long, Place> next = places.higherEntry((long) at);
+  private int nextKnownSection() {
+    Map.Entry<Long, SectionHint> next = sectionHints.higherEntry((long) at);
     return next == null || next.getKey() > end ? end : (int) (long) next.getKey();
   }
 
@@ -252,29 +253,31 @@ public final class TableSalvage {
   }
 
   /** Advances past a corrupt section to the start of the next one. */
-  private void gap(@Nullable Place place) {
-    if ((place == null || place.data()) && lostAt < 0) {
+  private void skipCorruptSection(@Nullable SectionHint sectionHint) {
+    if ((sectionHint == null || sectionHint.data()) && lostAt < 0) {
       lostAt = at;
     }
-    int limit = next();
-    if (place != null && at + place.length() <= limit) {
+    int limit = nextKnownSection();
+    if (sectionHint != null && at + sectionHint.length() <= limit) {
       at = limit;
       return;
     }
     at++;
-    while (at < limit && search.lengthAt(limited(Math.min(limit, at + NEAR_BYTES)), at, at) == 0) {
+    while (at < limit
+        && search.lengthAt(limited(Math.min(limit, at + MAX_SEARCHED_SECTION_BYTES)), at, at)
+            == 0) {
       at++;
     }
   }
 
-  private void section(int length, @Nullable Place place) throws IOException {
-    if (place != null && !place.data()) {
+  private void section(int length, @Nullable SectionHint sectionHint) throws IOException {
+    if (sectionHint != null && !sectionHint.data()) {
       return;
     }
-    Block block;
+    SstableBlock block;
     try {
       MemorySegment body = body(at, length);
-      block = new Block(body, 0, (int) body.byteSize(), number, at, -1);
+      block = new SstableBlock(body, 0, (int) body.byteSize(), number, at, -1);
       block.parseData(name); // throws for an index block or a filter
       if (!isInOrder(block)) {
         return;
@@ -282,7 +285,7 @@ public final class TableSalvage {
     } catch (CorruptionException | IndexOutOfBoundsException | NegativeArraySizeException e) {
       return; // the search found a section that is not a data block
     }
-    walk.take(block);
+    walk.attach(block);
     while (walk.next()) {
       byte[] key = Arrays.copyOf(walk.key(), walk.keyLength());
       if (lostAt >= 0) {
@@ -303,10 +306,10 @@ public final class TableSalvage {
     walk.release();
   }
 
-  private boolean isInOrder(Block block) {
+  private boolean isInOrder(SstableBlock block) {
     Optional<byte[]> before = last;
     long beforeSequence = lastSequence;
-    walk.take(block);
+    walk.attach(block);
     while (walk.next()) {
       byte[] key = Arrays.copyOf(walk.key(), walk.keyLength());
       if (!Kind.isKnown(walk.kind())
@@ -324,7 +327,8 @@ public final class TableSalvage {
     List<RangeTombstone> ranges = new ArrayList<>();
     if (verifies(from, length)) {
       ranges.addAll(
-          RangeSection.decode(ByteBuffer.wrap(body(from, length).toArray(ValueLayout.JAVA_BYTE))));
+          RangeTombstoneCodec.decode(
+              ByteBuffer.wrap(body(from, length).toArray(ValueLayout.JAVA_BYTE))));
     } else {
       visitor.rangesLost(from);
     }
@@ -340,9 +344,9 @@ public final class TableSalvage {
         && search.verifies(file.duplicate().position(from).limit(from + length), from);
   }
 
-  private Block block(int from, int length) throws IOException {
+  private SstableBlock block(int from, int length) throws IOException {
     MemorySegment body = body(from, length);
-    var block = new Block(body, 0, (int) body.byteSize(), number, from, -1);
+    var block = new SstableBlock(body, 0, (int) body.byteSize(), number, from, -1);
     block.parse(name);
     return block;
   }

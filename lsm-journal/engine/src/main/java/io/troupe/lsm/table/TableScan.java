@@ -56,9 +56,9 @@ public final class TableScan {
   private final String name;
   private final long number;
   private final Visitor visitor;
-  private final SectionCodec codec = new SectionCodec();
-  private final BlockWalk index = new BlockWalk();
-  private final BlockWalk data = new BlockWalk();
+  private final TableSectionCodec codec = new TableSectionCodec();
+  private final SstableBlockIterator index = new SstableBlockIterator();
+  private final SstableBlockIterator data = new SstableBlockIterator();
   private long sectionsEnd;
   private long at; // where the next section has to start
 
@@ -96,10 +96,10 @@ public final class TableScan {
 
   private Optional<TableMeta> run(DiskFile file) throws IOException {
     TableFormat.Footer footer;
-    Fence fence;
+    FencePointerIndex fence;
     try {
       footer = footer(file);
-      fence = Fence.decode(bytes(file, footer.fenceOffset(), footer.fenceLength()));
+      fence = FencePointerIndex.decode(bytes(file, footer.fenceOffset(), footer.fenceLength()));
     } catch (CorruptionException e) {
       visitor.broken(e.offset(), e.what());
       return Optional.empty();
@@ -144,17 +144,18 @@ public final class TableScan {
   }
 
   /** Returns the key that the part ends with. */
-  private byte[] part(DiskFile file, Fence fence, int part, byte[] before) throws IOException {
+  private byte[] part(DiskFile file, FencePointerIndex fence, int part, byte[] before)
+      throws IOException {
     byte[] through = fence.key(part);
     List<Long> hashes = new ArrayList<>();
-    Block block = null;
+    SstableBlock block = null;
     try {
       block = block(file, fence.indexOffset(part), fence.indexLength(part));
     } catch (CorruptionException e) {
       visitor.broken(e.offset(), "index block: " + e.what());
     }
     if (block != null) {
-      indexed(file, block, before, hashes);
+      readIndexedBlocks(file, block, before, hashes);
     } else {
       search(file, fence.filterOffset(part), before, through, hashes);
     }
@@ -167,18 +168,18 @@ public final class TableScan {
     return through;
   }
 
-  private void indexed(DiskFile file, Block block, byte[] before, List<Long> hashes)
-      throws IOException {
+  private void readIndexedBlocks(
+      DiskFile file, SstableBlock block, byte[] before, List<Long> hashes) throws IOException {
     byte[] after = before;
-    index.take(block);
+    index.attach(block);
     while (index.next()) {
       MemorySegment memory = index.memory();
       int place = index.valueOffset();
-      long offset = BlockBytes.longVarint(memory, place);
+      long offset = BlockEntryDecoder.longVarint(memory, place);
       while (memory.get(ValueLayout.JAVA_BYTE, place) < 0) {
         place++;
       }
-      int length = (int) BlockBytes.longVarint(memory, place + 1);
+      int length = (int) BlockEntryDecoder.longVarint(memory, place + 1);
       byte[] separator = Arrays.copyOf(index.key(), index.keyLength());
       expect(offset, length);
       try {
@@ -207,7 +208,7 @@ public final class TableScan {
     ByteBuffer region = ByteBuffer.allocate((int) (end - at));
     file.read(at, region);
     region.flip();
-    var sections = new SectionSearch(name, number, codec);
+    var sections = new TableSectionBoundaryFinder(name, number, codec);
     int from = 0;
     long start = at;
     while (from < region.limit()) {
@@ -222,8 +223,8 @@ public final class TableScan {
     at = end;
   }
 
-  private void entries(Block block, long offset, List<Long> hashes) throws IOException {
-    data.take(block);
+  private void entries(SstableBlock block, long offset, List<Long> hashes) throws IOException {
+    data.attach(block);
     while (data.next()) {
       byte[] key = Arrays.copyOf(data.key(), data.keyLength());
       if (entries == 0) {
@@ -234,7 +235,7 @@ public final class TableScan {
       if (!Kind.isKnown(data.kind())) {
         visitor.broken(offset, "an entry of unknown kind " + data.kind());
       }
-      hashes.add(Bloom.hash(key));
+      hashes.add(BlockedBloomFilter.hash(key));
       last = key;
       lastSequence = data.sequence();
       entries++;
@@ -256,7 +257,7 @@ public final class TableScan {
     try {
       MemorySegment filter = body(file, offset, length);
       for (long hash : hashes) {
-        if (!Bloom.mayContain(filter, 0, (int) filter.byteSize(), hash)) {
+        if (!BlockedBloomFilter.mayContain(filter, 0, (int) filter.byteSize(), hash)) {
           visitor.broken(offset, "the filter does not know a key of its part");
           return;
         }
@@ -273,7 +274,7 @@ public final class TableScan {
     expect(footer.rangesOffset(), footer.rangesLength());
     try {
       List<RangeTombstone> ranges =
-          RangeSection.decode(bytes(file, footer.rangesOffset(), footer.rangesLength()));
+          RangeTombstoneCodec.decode(bytes(file, footer.rangesOffset(), footer.rangesLength()));
       for (RangeTombstone range : ranges) {
         noteSequence(range.sequence());
         visitor.range(range);
@@ -327,15 +328,16 @@ public final class TableScan {
     at = offset + length;
   }
 
-  private void compare(String what, long said, long read) {
-    if (said != read) {
-      visitor.broken(sectionsEnd, "the footer has " + said + " " + what + ", read were " + read);
+  private void compare(String what, long expected, long read) {
+    if (expected != read) {
+      visitor.broken(
+          sectionsEnd, "the footer has " + expected + " " + what + ", read were " + read);
     }
   }
 
-  private Block block(DiskFile file, long offset, int length) throws IOException {
+  private SstableBlock block(DiskFile file, long offset, int length) throws IOException {
     MemorySegment body = body(file, offset, length);
-    var block = new Block(body, 0, (int) body.byteSize(), number, offset, -1);
+    var block = new SstableBlock(body, 0, (int) body.byteSize(), number, offset, -1);
     block.parse(name);
     return block;
   }
@@ -345,7 +347,7 @@ public final class TableScan {
   }
 
   private MemorySegment body(DiskFile file, long offset, int length) throws IOException {
-    Table.check(name, offset, length, sectionsEnd);
+    SstableReader.checkBounds(name, offset, length, sectionsEnd);
     ByteBuffer section = codec.input(length);
     file.read(offset, section);
     int bytes = codec.verify(section.flip(), name, number, offset);

@@ -45,10 +45,10 @@ public final class TableWriter implements Closeable {
   private final int index;
   private final int blockBytes;
   private final Compression compression;
-  private final SectionCodec codec = new SectionCodec();
-  private final BlockBuilder block = new BlockBuilder(true);
-  private final BlockBuilder indexBlock = new BlockBuilder(false);
-  private final Fence.Builder fence = new Fence.Builder();
+  private final TableSectionCodec codec = new TableSectionCodec();
+  private final SstableBlockBuilder block = new SstableBlockBuilder(true);
+  private final SstableBlockBuilder indexBlock = new SstableBlockBuilder(false);
+  private final FencePointerIndex.Builder fence = new FencePointerIndex.Builder();
   private final List<RangeTombstone> ranges = new ArrayList<>();
   private final ByteBuffer buffer = NativeMemory.buffer(BUFFER_BYTES);
   private final byte[] handle = new byte[20];
@@ -108,11 +108,12 @@ public final class TableWriter implements Closeable {
       int valueLength)
       throws IOException {
     if (!block.isEmpty()
-        && block.length() + BlockBuilder.bound(keyLength, valueLength) > blockBytes) {
+        && block.length() + SstableBlockBuilder.maxEntryBytes(keyLength, valueLength)
+            > blockBytes) {
       finishBlock();
     }
     if (blockFinished) {
-      separate(key, keyLength);
+      addSeparator(key, keyLength);
     }
     if (entries == 0) {
       smallest = Arrays.copyOf(key, keyLength);
@@ -122,7 +123,7 @@ public final class TableWriter implements Closeable {
       if (keys == hashes.length) {
         hashes = Arrays.copyOf(hashes, 2 * keys);
       }
-      hashes[keys++] = Bloom.hash(key, keyLength);
+      hashes[keys++] = BlockedBloomFilter.hash(key, keyLength);
     }
     long hash = hashes[keys - 1];
     if (!sameKey) {
@@ -181,7 +182,7 @@ public final class TableWriter implements Closeable {
     long rangesOffset = position();
     int rangesLength = 0;
     if (!ranges.isEmpty()) {
-      byte[] section = RangeSection.encode(ranges);
+      byte[] section = RangeTombstoneCodec.encode(ranges);
       rangesLength = write(section, section.length, compression);
     }
     long fenceOffset = position();
@@ -258,7 +259,7 @@ public final class TableWriter implements Closeable {
    * Indexes the finished block under the shortest separator that is at or after its last key and
    * before the next key.
    */
-  private void separate(byte[] next, int nextLength) throws IOException {
+  private void addSeparator(byte[] next, int nextLength) throws IOException {
     int common = Arrays.mismatch(last, 0, lastLength, next, 0, nextLength);
     byte[] key;
     long sequence;
@@ -300,7 +301,7 @@ public final class TableWriter implements Closeable {
 
   private void finishPart() throws IOException {
     long filterOffset = position();
-    byte[] filter = Bloom.of(hashes, keys);
+    byte[] filter = BlockedBloomFilter.of(hashes, keys);
     int filterLength = write(filter, filter.length, Compression.NONE);
     keys = 0;
     long indexOffset = position();

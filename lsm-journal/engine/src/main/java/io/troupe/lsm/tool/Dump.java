@@ -39,10 +39,10 @@ public final class Dump {
   public record Choice(String index, byte[] prefix, boolean tables, boolean log, long limit) {}
 
   /** Aborts the dump at the limit. */
-  private static final class Enough extends RuntimeException {
+  private static final class LimitReachedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    Enough() {
+    LimitReachedException() {
       super("enough", null, false, false);
     }
   }
@@ -74,7 +74,7 @@ public final class Dump {
       var dump = new Dump(disk, choice, show);
       try {
         dump.run(skipped);
-      } catch (Enough e) {
+      } catch (LimitReachedException e) {
         return; // the limit was reached
       }
     }
@@ -89,7 +89,7 @@ public final class Dump {
     }
     if (choice.tables()) {
       for (TableMeta table : version.all()) {
-        TableScan.scan(disk, table.number(), new Rows(table, skipped));
+        TableScan.scan(disk, table.number(), new TableEntryVisitor(table, skipped));
       }
     }
     for (long segment : WalReplay.segments(disk)) {
@@ -129,11 +129,11 @@ public final class Dump {
       names.put(operation.index(), new String(key, StandardCharsets.UTF_8));
     }
     if (choice.log()) {
-      row(file, operation.index(), key, sequence, kind(operation.kind()), value);
+      emit(file, operation.index(), key, sequence, kind(operation.kind()), value);
     }
   }
 
-  private void row(String file, int index, byte[] key, long sequence, String kind, byte[] value) {
+  private void emit(String file, int index, byte[] key, long sequence, String kind, byte[] value) {
     String name = names.getOrDefault(index, "#" + index);
     byte[] prefix = choice.prefix();
     if ((!choice.index().isEmpty() && !choice.index().equals(name))
@@ -142,7 +142,7 @@ public final class Dump {
       return;
     }
     if (left-- <= 0) {
-      throw new Enough();
+      throw new LimitReachedException();
     }
     show.accept(new Entry(file, name, key, sequence, kind, value));
   }
@@ -158,12 +158,12 @@ public final class Dump {
     };
   }
 
-  private final class Rows implements TableScan.Visitor {
+  private final class TableEntryVisitor implements TableScan.Visitor {
     private final String file;
     private final int index;
     private final Consumer<Finding> skipped;
 
-    Rows(TableMeta table, Consumer<Finding> skipped) {
+    TableEntryVisitor(TableMeta table, Consumer<Finding> skipped) {
       this.file = TableFormat.fileName(table.number());
       this.index = table.index();
       this.skipped = skipped;
@@ -179,12 +179,12 @@ public final class Dump {
         long valueOffset,
         int valueLength) {
       byte[] copy = value.asSlice(valueOffset, valueLength).toArray(ValueLayout.JAVA_BYTE);
-      row(file, index, Arrays.copyOf(key, keyLength), sequence, kind(kind), copy);
+      emit(file, index, Arrays.copyOf(key, keyLength), sequence, kind(kind), copy);
     }
 
     @Override
     public void range(RangeTombstone range) {
-      row(file, index, range.from(), range.sequence(), "delete-range", range.to());
+      emit(file, index, range.from(), range.sequence(), "delete-range", range.to());
     }
 
     @Override

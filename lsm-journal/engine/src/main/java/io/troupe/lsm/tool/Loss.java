@@ -37,7 +37,7 @@ public record Loss(
     return new Loss(file, offset, -1, "", Optional.empty(), Optional.empty(), 0, 0, what);
   }
 
-  Loss in(int id, Version version) {
+  Loss withIndex(int id, Version version) {
     String name =
         version.indices().stream()
             .filter(known -> known.id() == id)
@@ -47,17 +47,17 @@ public record Loss(
     return new Loss(file, offset, id, name, from, through, firstSequence, lastSequence, what);
   }
 
-  Loss keys(Optional<byte[]> first, Optional<byte[]> last) {
+  Loss withKeyRange(Optional<byte[]> first, Optional<byte[]> last) {
     return new Loss(file, offset, index, indexName, first, last, firstSequence, lastSequence, what);
   }
 
-  Loss sequences(long first, long last) {
+  Loss withSequenceRange(long first, long last) {
     return new Loss(file, offset, index, indexName, from, through, first, last, what);
   }
 
   /** Returns a copy with the name that the index has in the repaired version. */
-  Loss named(Version version) {
-    return index < 0 ? this : in(index, version);
+  Loss withCurrentIndexName(Version version) {
+    return index < 0 ? this : withIndex(index, version);
   }
 
   @Override

@@ -80,7 +80,7 @@ public final class Losses {
    */
   public synchronized List<Loss> of(String prefix) {
     return entries.stream()
-        .filter(entry -> concerns(entry.loss(), prefix) && !entry.resolved().contains(prefix))
+        .filter(entry -> affects(entry.loss(), prefix) && !entry.resolved().contains(prefix))
         .map(Entry::loss)
         .toList();
   }
@@ -90,7 +90,7 @@ public final class Losses {
     Set<Loss> resolved = new HashSet<>(losses);
     List<Entry> left = new ArrayList<>();
     for (Entry entry : entries) {
-      if (!resolved.contains(entry.loss()) || !concerns(entry.loss(), prefix)) {
+      if (!resolved.contains(entry.loss()) || !affects(entry.loss(), prefix)) {
         left.add(entry);
       } else if (entry.loss().index() < 0) { // it may still affect other prefixes
         Set<String> prefixes = new TreeSet<>(entry.resolved());
@@ -124,7 +124,7 @@ public final class Losses {
     }
   }
 
-  private static boolean concerns(Loss loss, String prefix) {
+  private static boolean affects(Loss loss, String prefix) {
     return loss.index() < 0 || loss.indexName().startsWith(prefix);
   }
 

@@ -52,11 +52,11 @@ public final class Repair {
     Disk disk = dryRun ? FileDisk.readOnly(directory) : FileDisk.in(directory);
     Closeable lock = disk.lock();
     try (lock) {
-      return run(disk, dryRun, names, () -> shelf(directory));
+      return run(disk, dryRun, names, () -> createQuarantineDirectory(directory));
     }
   }
 
-  private static Disk shelf(Path directory) throws IOException {
+  private static Disk createQuarantineDirectory(Path directory) throws IOException {
     for (int number = 1; ; number++) {
       Path quarantine = directory.resolve("quarantine-" + number);
       if (!Files.exists(quarantine)) {
@@ -66,7 +66,11 @@ public final class Repair {
   }
 
   /** Like {@link #run(Path, boolean, Map)}, on an already locked disk. */
-  static RepairReport run(Disk disk, boolean dryRun, Map<Integer, String> names, Shelf shelf)
+  static RepairReport run(
+      Disk disk,
+      boolean dryRun,
+      Map<Integer, String> names,
+      QuarantineDirectoryFactory quarantineFactory)
       throws IOException {
     if (disk.list().contains(MARKER)) {
       throw new IOException(
@@ -87,36 +91,37 @@ public final class Repair {
             steps,
             notes);
       }
-      OtherFormat.reject(disk.list(), findings);
+      FormatVersionGuard.rejectOtherVersion(disk.list(), findings);
       Set<String> broken =
           findings.stream().filter(Finding::broken).map(Finding::file).collect(Collectors.toSet());
-      RepairPlan plan = plan(disk, broken, names);
+      StoreRepairPlan plan = plan(disk, broken, names);
       if (broken.contains(LogEnd.FILE)) {
-        plan = plan.replacing(LogEnd.FILE);
+        plan = plan.withReplacedFile(LogEnd.FILE);
       }
       if (broken.contains(Losses.FILE)) {
-        plan = plan.with(Losses.unreadable());
+        plan = plan.withLoss(Losses.unreadable());
       }
       steps.addAll(plan.steps());
       steps.add("write a manifest");
       if (dryRun) {
         return new RepairReport(RepairReport.Outcome.PLANNED, plan.losses(), steps, plan.notes());
       }
-      losses.addAll(RepairWork.run(disk, plan, shelf));
+      losses.addAll(StoreRepairExecutor.run(disk, plan, quarantineFactory));
       notes.addAll(plan.notes());
     }
     throw new IOException(
         "the store still fails verification after the repair; the original files are preserved");
   }
 
-  private static RepairPlan plan(Disk disk, Set<String> broken, Map<Integer, String> names)
+  private static StoreRepairPlan plan(Disk disk, Set<String> broken, Map<Integer, String> names)
       throws IOException {
     Optional<Version> version = current(disk);
     if (version.isPresent() && !isIncomplete(disk, version.get())) {
-      return RepairPlanner.plan(disk, version.get(), broken);
+      return StoreRepairPlanner.plan(disk, version.get(), broken);
     }
     if (version.isPresent()) {
-      return RebuildPlanner.plan(disk, broken, RepairWork.unfinished(disk), names);
+      return ManifestRebuildPlanner.plan(
+          disk, broken, StoreRepairExecutor.firstUnfinishedFile(disk), names);
     }
     // The current manifest lacks at least one edit, so it and all older ones are unusable.
     long above = 0;
@@ -127,16 +132,16 @@ public final class Repair {
       }
     }
     // Also ignore the manifest of an interrupted repair, which has no record of the losses.
-    long below = RepairWork.unfinished(disk);
-    Optional<Version> unnamed = RepairPlanner.unnamed(disk, above, below);
+    long below = StoreRepairExecutor.firstUnfinishedFile(disk);
+    Optional<Version> unnamed = StoreRepairPlanner.findFallbackVersion(disk, above, below);
     if (unnamed.isPresent()) {
-      return RepairPlanner.plan(disk, unnamed.get(), broken);
+      return StoreRepairPlanner.plan(disk, unnamed.get(), broken);
     }
     if (disk.list().stream().noneMatch(name -> name.endsWith(".sst"))
         && WalReplay.segments(disk).isEmpty()) {
       throw new IOException("there is no store in the directory");
     }
-    return RebuildPlanner.plan(disk, broken, below, names);
+    return ManifestRebuildPlanner.plan(disk, broken, below, names);
   }
 
   /**
@@ -144,7 +149,7 @@ public final class Repair {
    * tables or log segments have been replaced by tables that it does not reference.
    */
   private static boolean isIncomplete(Disk disk, Version version) throws IOException {
-    long unfinished = RepairWork.unfinished(disk);
+    long unfinished = StoreRepairExecutor.firstUnfinishedFile(disk);
     List<Long> needed =
         WalReplay.segments(disk).stream().filter(segment -> segment >= version.walFrom()).toList();
     Set<Long> tables =

@@ -28,7 +28,8 @@ import java.util.regex.Pattern;
 public final class Verify {
 
   private static final String MARKER = "INCOMPLETE";
-  private static final Set<String> OTHERS = Set.of("CURRENT", "reserve", Losses.FILE, LogEnd.FILE);
+  private static final Set<String> KNOWN_FILES =
+      Set.of("CURRENT", "reserve", Losses.FILE, LogEnd.FILE);
   private static final Pattern QUARANTINE = Pattern.compile("quarantine-[0-9]+");
 
   private Verify() {}
@@ -59,19 +60,19 @@ public final class Verify {
         };
     Optional<Version> version = version(disk, all);
     if (version.isPresent()) {
-      tables(disk, version.get(), all);
+      checkTables(disk, version.get(), all);
     } else {
-      tablesAlone(disk, all);
+      checkTablesWithoutManifest(disk, all);
     }
     // Without a manifest it is not known which part of the log is needed.
     List<Long> segments = WalReplay.segments(disk);
     long from = version.map(Version::walFrom).orElse(segments.isEmpty() ? 1L : segments.getFirst());
     long flushed = version.map(Version::flushedSequence).orElse(Long.MAX_VALUE - 1);
-    long last = LogCheck.run(disk, from, flushed, all);
-    version.ifPresent(known -> sequences(known, last, all));
-    end(disk, version, last, all);
-    losses(disk, all);
-    leftovers(disk, all);
+    long last = WalVerifier.run(disk, from, flushed, all);
+    version.ifPresent(known -> checkSequences(known, last, all));
+    checkLogEnd(disk, version, last, all);
+    checkLossFile(disk, all);
+    checkStrayFiles(disk, all);
     return broken.size();
   }
 
@@ -100,20 +101,20 @@ public final class Verify {
     return Optional.empty();
   }
 
-  private static void tables(Disk disk, Version version, Consumer<Finding> found)
+  private static void checkTables(Disk disk, Version version, Consumer<Finding> found)
       throws IOException {
-    Set<String> there = Set.copyOf(disk.list());
+    Set<String> existing = Set.copyOf(disk.list());
     Set<Long> known = new HashSet<>();
     for (TableMeta table : version.all()) {
       known.add(table.number());
-      if (there.contains(TableFormat.fileName(table.number()))) {
-        TableCheck.run(disk, table, found);
+      if (existing.contains(TableFormat.fileName(table.number()))) {
+        SstableVerifier.run(disk, table, found);
       } else {
         found.accept(
             new Finding(true, TableFormat.fileName(table.number()), 0, "the table is missing"));
       }
     }
-    for (String name : there) {
+    for (String name : existing) {
       Optional<Long> number = TableFormat.number(name);
       if (number.isPresent() && !known.contains(number.get())) {
         found.accept(new Finding(false, name, 0, "a table that the manifest does not name"));
@@ -121,16 +122,17 @@ public final class Verify {
     }
   }
 
-  private static void tablesAlone(Disk disk, Consumer<Finding> found) throws IOException {
+  private static void checkTablesWithoutManifest(Disk disk, Consumer<Finding> found)
+      throws IOException {
     for (String name : disk.list()) {
       Optional<Long> number = TableFormat.number(name);
       if (number.isPresent()) {
-        TableCheck.run(disk, number.get(), found);
+        SstableVerifier.run(disk, number.get(), found);
       }
     }
   }
 
-  private static void sequences(Version version, long last, Consumer<Finding> found) {
+  private static void checkSequences(Version version, long last, Consumer<Finding> found) {
     for (TableMeta table : version.all()) {
       if (table.highestSequence() > last) {
         found.accept(
@@ -146,8 +148,8 @@ public final class Verify {
     }
   }
 
-  private static void end(Disk disk, Optional<Version> version, long last, Consumer<Finding> found)
-      throws IOException {
+  private static void checkLogEnd(
+      Disk disk, Optional<Version> version, long last, Consumer<Finding> found) throws IOException {
     try {
       long known = LogEnd.read(disk);
       if (version.isPresent() && last < known) {
@@ -160,7 +162,7 @@ public final class Verify {
     }
   }
 
-  private static void losses(Disk disk, Consumer<Finding> found) throws IOException {
+  private static void checkLossFile(Disk disk, Consumer<Finding> found) throws IOException {
     try {
       Losses.load(disk);
     } catch (CorruptionException e) {
@@ -168,7 +170,7 @@ public final class Verify {
     }
   }
 
-  private static void leftovers(Disk disk, Consumer<Finding> found) throws IOException {
+  private static void checkStrayFiles(Disk disk, Consumer<Finding> found) throws IOException {
     Optional<String> current = Manifest.currentFile(disk);
     Set<String> segments = new HashSet<>();
     for (long segment : WalReplay.segments(disk)) {
@@ -190,7 +192,7 @@ public final class Verify {
         }
       } else if (TableFormat.number(name).isEmpty()
           && !segments.contains(name)
-          && !OTHERS.contains(name)
+          && !KNOWN_FILES.contains(name)
           && !QUARANTINE.matcher(name).matches()) {
         found.accept(new Finding(false, name, 0, "a file that is none of a store"));
       }

@@ -30,7 +30,7 @@ public final class Manifest implements Closeable {
 
   private final long number;
   private final DiskFile file;
-  private long firstBytes;
+  private long firstEditBytes;
   private long position;
   private long filled;
   private long edits;
@@ -170,7 +170,7 @@ public final class Manifest implements Closeable {
     var manifest = new Manifest(number, disk.create(ManifestFormat.fileName(number)));
     try {
       manifest.append(version.asEdit());
-      manifest.firstBytes = manifest.position;
+      manifest.firstEditBytes = manifest.position;
       disk.delete(CURRENT_NEW);
       try (DiskFile current = disk.create(CURRENT_NEW)) {
         current.write(0, ManifestFormat.encodeCurrent(number));
@@ -202,7 +202,7 @@ public final class Manifest implements Closeable {
   /** Makes an edit durable. */
   public void append(VersionEdit edit) throws IOException {
     ByteBuffer bytes = ManifestFormat.encode(edit, number, edits);
-    fill(position + bytes.remaining());
+    preallocate(position + bytes.remaining());
     int length = bytes.remaining();
     try {
       file.write(position, bytes);
@@ -216,7 +216,7 @@ public final class Manifest implements Closeable {
 
   /** Whether the manifest has grown enough to be rewritten. */
   public boolean isLong() {
-    return position > ROLL_BYTES && position > 4 * firstBytes;
+    return position > ROLL_BYTES && position > 4 * firstEditBytes;
   }
 
   @Override
@@ -224,7 +224,7 @@ public final class Manifest implements Closeable {
     file.close();
   }
 
-  private void fill(long to) throws IOException {
+  private void preallocate(long to) throws IOException {
     if (to <= filled) {
       return;
     }

@@ -36,7 +36,7 @@ public final class Version {
   private final long flushedSequence;
   private final long walFrom;
   private final long nextFile;
-  private final BitSet deletedIn; // indices whose tables have range tombstones
+  private final BitSet indicesWithRanges; // indices whose tables have range tombstones
 
   private Version(
       List<Index> indices,
@@ -49,10 +49,10 @@ public final class Version {
     this.flushedSequence = flushedSequence;
     this.walFrom = walFrom;
     this.nextFile = nextFile;
-    this.deletedIn = new BitSet();
+    this.indicesWithRanges = new BitSet();
     for (TableMeta table : all()) {
       if (table.ranges() > 0) {
-        deletedIn.set(table.index());
+        indicesWithRanges.set(table.index());
       }
     }
   }
@@ -84,7 +84,7 @@ public final class Version {
 
   /** Whether any table of an index has range tombstones. */
   public boolean hasRanges(int index) {
-    return deletedIn.get(index);
+    return indicesWithRanges.get(index);
   }
 
   /** Every table. */
@@ -170,7 +170,7 @@ public final class Version {
           edit.added().stream().anyMatch(a -> a.table().index() == id)
               || edit.removed().stream().anyMatch(r -> r.index() == id);
       if (touched) {
-        changed.set(id, changed(changed.get(id), id, edit));
+        changed.set(id, applyToLevels(changed.get(id), id, edit));
       }
     }
     return new Version(
@@ -194,7 +194,7 @@ public final class Version {
     return new VersionEdit(indices, added, List.of(), flushedSequence, walFrom, nextFile);
   }
 
-  private static List<List<TableMeta>> changed(
+  private static List<List<TableMeta>> applyToLevels(
       List<List<TableMeta>> levels, int index, VersionEdit edit) {
     List<List<TableMeta>> result = new ArrayList<>(LEVELS);
     for (int level = 0; level < LEVELS; level++) {

@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
  * <p>For a frequently synced log, segments are zero-filled and synced first. Writes then change no
  * file metadata, so a sync is a single device write (measured: 100 instead of 200 µs). Zero-filling
  * writes the log twice, so a rarely synced log gets segments that are only fallocated. {@link
- * #syncs(boolean)} selects the mode. A file of full segment length has been written throughout; a
- * fallocated one is only as long as its data.
+ * #setFrequentSyncs(boolean)} selects the mode. A file of full segment length has been written
+ * throughout; a fallocated one is only as long as its data.
  *
  * <p>Obsolete segments are recycled, which avoids filling new ones.
  */
 public final class SegmentPool implements AutoCloseable {
 
   /** Marks files that are not yet, or no longer, segments. */
-  static final String TEMPORARY = ".tmp";
+  static final String TEMP_SUFFIX = ".tmp";
 
   private static final int MAX_SPARE = 4;
 
@@ -41,11 +41,11 @@ public final class SegmentPool implements AutoCloseable {
   private static final int SMALL_BYTES = 4 << 20;
 
   /** A recycled file may be short by this fraction, because its next frame did not fit. */
-  private static final int MAX_REST_PART = 16;
+  private static final int MAX_SHORTFALL_DIVISOR = 16;
 
   private static final String SPARE = "spare-";
 
-  private enum Syncs {
+  private enum SyncFrequency {
     UNKNOWN,
     OFTEN,
     SELDOM
@@ -65,7 +65,7 @@ public final class SegmentPool implements AutoCloseable {
   private long nextNumber;
   private long count;
   private volatile long newestTaken;
-  private volatile Syncs syncs = Syncs.UNKNOWN;
+  private volatile SyncFrequency syncFrequency = SyncFrequency.UNKNOWN;
   private @Nullable Segment ready;
 
   public SegmentPool(Disk disk, int segmentBytes, long nextNumber) {
@@ -79,16 +79,16 @@ public final class SegmentPool implements AutoCloseable {
    *
    * @return whether the mode changed, in which case {@link #prepare} should run
    */
-  boolean syncs(boolean often) {
-    Syncs now = often ? Syncs.OFTEN : Syncs.SELDOM;
-    boolean changed = syncs != now;
-    syncs = now;
+  boolean setFrequentSyncs(boolean often) {
+    SyncFrequency now = often ? SyncFrequency.OFTEN : SyncFrequency.SELDOM;
+    boolean changed = syncFrequency != now;
+    syncFrequency = now;
     return changed;
   }
 
   /** Whether the log should switch early to an available filled segment for faster syncs. */
-  boolean offersFaster(Segment current) {
-    return !current.filled() && syncs == Syncs.OFTEN && hasFilled();
+  boolean hasFasterSegment(Segment current) {
+    return !current.filled() && syncFrequency == SyncFrequency.OFTEN && hasFilled();
   }
 
   /** Whether one of the next two segments is filled. */
@@ -104,23 +104,24 @@ public final class SegmentPool implements AutoCloseable {
   public void prepare() throws IOException {
     String unused;
     synchronized (this) {
-      boolean enough = syncs == Syncs.OFTEN ? hasFilled() && ready != null : ready != null;
-      if (enough || (syncs == Syncs.UNKNOWN && spare.isEmpty())) {
+      boolean enough =
+          syncFrequency == SyncFrequency.OFTEN ? hasFilled() && ready != null : ready != null;
+      if (enough || (syncFrequency == SyncFrequency.UNKNOWN && spare.isEmpty())) {
         return;
       }
       if (!spare.isEmpty()) {
         ready = filled(spare.remove());
         return;
       }
-      if (syncs == Syncs.SELDOM) {
-        ready = reserved();
+      if (syncFrequency == SyncFrequency.SELDOM) {
+        ready = createFallocated();
         if (ready != null) {
           return;
         }
       }
-      unused = fresh();
+      unused = newTempName();
     }
-    fill(unused, segmentBytes);
+    zeroFill(unused, segmentBytes);
     synchronized (this) {
       if (ready == null) {
         ready = filled(unused);
@@ -140,12 +141,12 @@ public final class SegmentPool implements AutoCloseable {
     if (taken == null && !spare.isEmpty()) {
       taken = filled(spare.remove());
     }
-    if (taken == null && syncs == Syncs.SELDOM) {
-      taken = reserved();
+    if (taken == null && syncFrequency == SyncFrequency.SELDOM) {
+      taken = createFallocated();
     }
     if (taken == null) {
-      String unused = fresh();
-      fill(unused, Math.min(segmentBytes, SMALL_BYTES));
+      String unused = newTempName();
+      zeroFill(unused, Math.min(segmentBytes, SMALL_BYTES));
       taken = filled(unused);
     }
     newestTaken = taken.number();
@@ -161,11 +162,11 @@ public final class SegmentPool implements AutoCloseable {
   public void recycle(String file) throws IOException {
     String name;
     synchronized (this) {
-      if (spare.size() >= MAX_SPARE || !isWhole(file)) {
+      if (spare.size() >= MAX_SPARE || !isNearlyFullSize(file)) {
         disk.delete(file);
         return;
       }
-      name = SPARE + count++ + TEMPORARY;
+      name = SPARE + count++ + TEMP_SUFFIX;
       disk.rename(file, name);
     }
     if (fillRest(name)) {
@@ -179,7 +180,7 @@ public final class SegmentPool implements AutoCloseable {
   public synchronized void adopt() throws IOException {
     for (String name : disk.list()) {
       if (isSpare(name)) {
-        if (spare.size() < MAX_SPARE && isWhole(name) && fillRest(name)) {
+        if (spare.size() < MAX_SPARE && isNearlyFullSize(name) && fillRest(name)) {
           spare.add(name);
           count = Math.max(count, 1 + number(name));
         } else {
@@ -191,18 +192,18 @@ public final class SegmentPool implements AutoCloseable {
 
   /** Whether a file is a spare: a former segment, and therefore filled. */
   static boolean isSpare(String name) {
-    return name.matches(SPARE + "[0-9]{1,18}" + TEMPORARY);
+    return name.matches(SPARE + "[0-9]{1,18}" + TEMP_SUFFIX);
   }
 
   private static long number(String spare) {
-    return Long.parseLong(spare.substring(SPARE.length(), spare.length() - TEMPORARY.length()));
+    return Long.parseLong(spare.substring(SPARE.length(), spare.length() - TEMP_SUFFIX.length()));
   }
 
   /** Whether a file has been written almost to the segment size. */
-  private boolean isWhole(String file) throws IOException {
+  private boolean isNearlyFullSize(String file) throws IOException {
     try (DiskFile opened = disk.open(file)) {
       long size = opened.size();
-      return size <= segmentBytes && size >= segmentBytes - segmentBytes / MAX_REST_PART;
+      return size <= segmentBytes && size >= segmentBytes - segmentBytes / MAX_SHORTFALL_DIVISOR;
     }
   }
 
@@ -211,7 +212,7 @@ public final class SegmentPool implements AutoCloseable {
     try (DiskFile file = disk.open(name)) {
       int size = Math.toIntExact(file.size());
       if (size < segmentBytes) {
-        fill(file, size, segmentBytes);
+        zeroFill(file, size, segmentBytes);
       }
       return true;
     } catch (NoSpaceException e) {
@@ -249,18 +250,18 @@ public final class SegmentPool implements AutoCloseable {
     }
   }
 
-  private String fresh() {
-    return "fresh-" + count++ + TEMPORARY;
+  private String newTempName() {
+    return "fresh-" + count++ + TEMP_SUFFIX;
   }
 
   private Segment filled(String temporary) throws IOException {
     DiskFile file = disk.openLog(temporary);
-    return segment(temporary, file, Math.toIntExact(file.size()), true);
+    return activate(temporary, file, Math.toIntExact(file.size()), true);
   }
 
   /** Creates a fallocated segment, or returns null if the file system does not support that. */
-  private @Nullable Segment reserved() throws IOException {
-    String name = fresh();
+  private @Nullable Segment createFallocated() throws IOException {
+    String name = newTempName();
     DiskFile file = disk.createLog(name);
     boolean reserved = false;
     try {
@@ -271,11 +272,11 @@ public final class SegmentPool implements AutoCloseable {
         disk.delete(name);
       }
     }
-    return reserved ? segment(name, file, segmentBytes, false) : null;
+    return reserved ? activate(name, file, segmentBytes, false) : null;
   }
 
   /** Turns a temporary file into a segment by writing its header and renaming it. */
-  private Segment segment(String temporary, DiskFile file, int bytes, boolean filled)
+  private Segment activate(String temporary, DiskFile file, int bytes, boolean filled)
       throws IOException {
     long number = nextNumber;
     long salt = random.nextLong();
@@ -297,10 +298,10 @@ public final class SegmentPool implements AutoCloseable {
   }
 
   /** Creates a zero-filled file. */
-  private void fill(String name, int bytes) throws IOException {
+  private void zeroFill(String name, int bytes) throws IOException {
     boolean done = false;
     try (DiskFile file = disk.create(name)) {
-      fill(file, 0, bytes);
+      zeroFill(file, 0, bytes);
       done = true;
     } finally {
       if (!done) {
@@ -309,7 +310,7 @@ public final class SegmentPool implements AutoCloseable {
     }
   }
 
-  private static void fill(DiskFile file, int from, int to) throws IOException {
+  private static void zeroFill(DiskFile file, int from, int to) throws IOException {
     ByteBuffer zeros = NativeMemory.buffer(Math.min(FILL_BYTES, to - from));
     int synced = from;
     for (int at = from; at < to; at += zeros.capacity()) {

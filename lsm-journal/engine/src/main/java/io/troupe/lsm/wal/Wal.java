@@ -30,15 +30,15 @@ public final class Wal implements AutoCloseable {
    * The log counts as frequently synced below this many bytes per sync. Syncing metadata costs an
    * extra 100 µs, which matters while the data takes about as long.
    */
-  private static final int OFTEN_BYTES = 1 << 20;
+  private static final int FREQUENT_SYNC_BYTES = 1 << 20;
 
   /**
-   * The sync frequency is evaluated after this many syncs, or after {@link #ENOUGH_BYTES} times the
-   * byte threshold has been written.
+   * The sync frequency is evaluated after this many syncs, or after {@link #SAMPLE_BYTES_FACTOR}
+   * times the byte threshold has been written.
    */
-  private static final int ENOUGH_SYNCS = 16;
+  private static final int SAMPLE_SYNCS = 16;
 
-  private static final int ENOUGH_BYTES = 4;
+  private static final int SAMPLE_BYTES_FACTOR = 4;
 
   /** Space reserved at the end of each segment for the {@link #seal} frame. */
   private static final int SEAL_BYTES = WalFormat.padded(WalFormat.FRAME_HEADER_BYTES);
@@ -51,7 +51,7 @@ public final class Wal implements AutoCloseable {
   private int writtenOut; // write-back has started up to this offset
   private long written;
   private volatile long durable; // written by one thread
-  private final int oftenBytes;
+  private final int frequentSyncBytes;
   private int syncs; // in the current sample
   private long bytes; // in the current sample
   private boolean changed;
@@ -67,7 +67,7 @@ public final class Wal implements AutoCloseable {
     this.segments = segments;
     this.segment = pool.take();
     this.end = segment.bytes() - SEAL_BYTES;
-    this.oftenBytes = Math.min(OFTEN_BYTES, end / (2 * ENOUGH_BYTES));
+    this.frequentSyncBytes = Math.min(FREQUENT_SYNC_BYTES, end / (2 * SAMPLE_BYTES_FACTOR));
     this.written = lastSequence;
     this.durable = lastSequence;
     this.start = lastSequence + 1;
@@ -76,7 +76,7 @@ public final class Wal implements AutoCloseable {
 
   /** Whether a frame of that many bytes fits into the current segment as it is. */
   public boolean fits(long frameBytes) {
-    return position + frameBytes + Long.BYTES <= end && !pool.offersFaster(segment);
+    return position + frameBytes + Long.BYTES <= end && !pool.hasFasterSegment(segment);
   }
 
   /**
@@ -85,7 +85,7 @@ public final class Wal implements AutoCloseable {
    */
   public void ensure(int frameBytes) throws IOException {
     int needed = WalFormat.padded(frameBytes);
-    if (position + needed <= end && !pool.offersFaster(segment)) {
+    if (position + needed <= end && !pool.hasFasterSegment(segment)) {
       return;
     }
     if (position > WalFormat.SEGMENT_HEADER_BYTES) {
@@ -120,8 +120,8 @@ public final class Wal implements AutoCloseable {
     position += bytes;
     written = lastSequence;
     this.bytes += bytes;
-    if (this.bytes >= (long) ENOUGH_BYTES * oftenBytes) {
-      judge();
+    if (this.bytes >= (long) SAMPLE_BYTES_FACTOR * frequentSyncBytes) {
+      updateSyncFrequency();
     }
     if (position - writtenOut >= WRITE_OUT_BYTES) {
       int whole = position & -PAGE_BYTES; // the last page will be written again
@@ -132,8 +132,8 @@ public final class Wal implements AutoCloseable {
 
   /** Makes all that was appended durable. */
   public void force() throws IOException {
-    if (durable < written && ++syncs >= ENOUGH_SYNCS) {
-      judge();
+    if (durable < written && ++syncs >= SAMPLE_SYNCS) {
+      updateSyncFrequency();
     }
     sync();
   }
@@ -148,8 +148,8 @@ public final class Wal implements AutoCloseable {
     return now;
   }
 
-  private void judge() {
-    changed |= pool.syncs(bytes < (long) syncs * oftenBytes);
+  private void updateSyncFrequency() {
+    changed |= pool.setFrequentSyncs(bytes < (long) syncs * frequentSyncBytes);
     syncs = 0;
     bytes = 0;
   }

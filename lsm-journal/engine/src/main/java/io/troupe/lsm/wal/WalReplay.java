@@ -46,7 +46,7 @@ public final class WalReplay {
   /** Deletes files that never became segments. */
   public static void deleteLeftovers(Disk disk) throws IOException {
     for (String name : disk.list()) {
-      if (name.endsWith(SegmentPool.TEMPORARY) && !SegmentPool.isSpare(name)) {
+      if (name.endsWith(SegmentPool.TEMP_SUFFIX) && !SegmentPool.isSpare(name)) {
         disk.delete(name);
       }
     }
@@ -84,11 +84,11 @@ public final class WalReplay {
    */
   public static long found(Disk disk, long needed, long end, long last, WalSegments found)
       throws IOException {
-    List<Long> there = segments(disk);
-    var reader = new SegmentReader();
+    List<Long> existing = segments(disk);
+    var reader = new WalSegmentReader();
     long oldest = end;
     long start = last + 1;
-    while (there.contains(oldest - 1)) {
+    while (existing.contains(oldest - 1)) {
       long number = oldest - 1;
       String name = WalFormat.fileName(number);
       try (DiskFile file = disk.open(name)) {
@@ -142,8 +142,8 @@ public final class WalReplay {
     long unused = from; // the segment after the last one with a frame
     String brokenFile = "";
     int brokenAt = 0;
-    var reader = new SegmentReader();
-    var unproven = new Unproven();
+    var reader = new WalSegmentReader();
+    var unsyncedWalTailTracker = new UnsyncedWalTailTracker();
     for (long number : segments) {
       String name = WalFormat.fileName(number);
       try (DiskFile file = disk.open(name)) {
@@ -170,16 +170,16 @@ public final class WalReplay {
           end = first + frame.count() - 1;
           read = end;
           unused = number + 1;
-          unproven.frame(number, offset, frame);
+          unsyncedWalTailTracker.onFrame(number, offset, frame);
           reader.visit(offset, frame, flushed, visitor);
           last = Math.max(last, end);
           offset += WalFormat.padded(frame.length());
         }
-        reader.rejectLoss(offset, read);
+        reader.checkNoDurableFrameLost(offset, read);
         brokenFile = name;
         brokenAt = offset;
       }
     }
-    return new Replayed(last, unused, unproven.part());
+    return new Replayed(last, unused, unsyncedWalTailTracker.unsyncedRange());
   }
 }

@@ -62,7 +62,7 @@ public final class WalSegments {
   }
 
   /** Returns the segment that holds or will hold a batch; empty if it was released. */
-  synchronized OptionalLong holding(long sequence) {
+  synchronized OptionalLong segmentContaining(long sequence) {
     long found = -1;
     for (Map.Entry<Long, Long> segment : starts.entrySet()) {
       if (segment.getValue() > sequence) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WalTail implements Closeable {
 
-  private static final int PIECE_BYTES = 64 << 10;
+  private static final int BUFFER_BYTES = 64 << 10;
 
   private final Disk disk;
   private final WalSegments segments;
@@ -27,8 +27,8 @@ public final class WalTail implements Closeable {
   private long number;
   private long salt;
   private long offset; // of the next frame
-  private ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
-  private long pieceAt; // the buffer's offset in the segment
+  private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+  private long bufferOffset; // the buffer's offset in the segment
   private WalFormat.@Nullable FrameHeader frame;
   private int batch; // index of the next batch in the frame
   private int batchAt; // its offset in the buffer
@@ -86,7 +86,7 @@ public final class WalTail implements Closeable {
    * advances.
    */
   public Operations operations() {
-    return operations.over(piece.array(), operationsAt, operationCount);
+    return operations.over(buffer.array(), operationsAt, operationCount);
   }
 
   /** Returns the sequence number of the next batch. */
@@ -108,9 +108,9 @@ public final class WalTail implements Closeable {
     WalFormat.FrameHeader current = frame;
     while (current != null && batch < current.count()) {
       long sequence = current.firstSequence() + batch;
-      operationCount = piece.getInt(batchAt);
+      operationCount = buffer.getInt(batchAt);
       operationsAt = batchAt + WalFormat.BATCH_BYTES;
-      operations.over(piece.array(), operationsAt, operationCount);
+      operations.over(buffer.array(), operationsAt, operationCount);
       while (operations.next()) {}
       batchAt = operationCount == 0 ? operationsAt : operations.end();
       batch++;
@@ -125,19 +125,19 @@ public final class WalTail implements Closeable {
   private void nextFrame() throws IOException {
     frame = null;
     if (file == null) {
-      open(segments.holding(next).orElseThrow(this::gone));
+      open(segments.segmentContaining(next).orElseThrow(this::gone));
     }
     WalFormat.FrameHeader found = find();
     if (found == null) {
       if (!segments.has(number)) {
         throw gone();
       }
-      OptionalLong behind = segments.after(number);
-      if (behind.isEmpty()) {
+      OptionalLong following = segments.after(number);
+      if (following.isEmpty()) {
         throw new CorruptionException(
             WalFormat.fileName(number), offset, "batch " + next + " is corrupt");
       }
-      open(behind.getAsLong());
+      open(following.getAsLong());
       return;
     }
     if (found.firstSequence() > next) {
@@ -148,7 +148,7 @@ public final class WalTail implements Closeable {
     }
     frame = found;
     batch = 0;
-    batchAt = (int) (offset - pieceAt) + WalFormat.FRAME_HEADER_BYTES;
+    batchAt = (int) (offset - bufferOffset) + WalFormat.FRAME_HEADER_BYTES;
     offset += WalFormat.padded(found.length());
   }
 
@@ -157,24 +157,24 @@ public final class WalTail implements Closeable {
    * because the log may have grown.
    */
   private WalFormat.@Nullable FrameHeader find() throws IOException {
-    long within = offset - pieceAt;
-    if (within >= 0 && within + WalFormat.FRAME_HEADER_BYTES <= piece.limit()) {
-      WalFormat.FrameHeader found = WalFormat.frameAt(piece, (int) within, salt);
+    long within = offset - bufferOffset;
+    if (within >= 0 && within + WalFormat.FRAME_HEADER_BYTES <= buffer.limit()) {
+      WalFormat.FrameHeader found = WalFormat.frameAt(buffer, (int) within, salt);
       if (found != null) {
         return found;
       }
     }
-    read(PIECE_BYTES);
-    WalFormat.FrameHeader found = WalFormat.frameAt(piece, 0, salt);
-    if (found == null && piece.limit() >= WalFormat.FRAME_HEADER_BYTES) {
-      int length = piece.getInt(0);
+    read(BUFFER_BYTES);
+    WalFormat.FrameHeader found = WalFormat.frameAt(buffer, 0, salt);
+    if (found == null && buffer.limit() >= WalFormat.FRAME_HEADER_BYTES) {
+      int length = buffer.getInt(0);
       DiskFile open = file;
-      if (piece.getLong(8) == salt
-          && length > piece.limit()
+      if (buffer.getLong(8) == salt
+          && length > buffer.limit()
           && open != null
           && length <= open.size() - offset) {
         read(length);
-        found = WalFormat.frameAt(piece, 0, salt);
+        found = WalFormat.frameAt(buffer, 0, salt);
       }
     }
     return found;
@@ -185,13 +185,13 @@ public final class WalTail implements Closeable {
     if (open == null) {
       throw new IOException("the tail is closed");
     }
-    if (piece.capacity() < bytes || (piece.capacity() > PIECE_BYTES && bytes <= PIECE_BYTES)) {
-      piece = ByteBuffer.allocate(bytes);
+    if (buffer.capacity() < bytes || (buffer.capacity() > BUFFER_BYTES && bytes <= BUFFER_BYTES)) {
+      buffer = ByteBuffer.allocate(bytes);
     }
-    piece.clear().limit(bytes);
-    pieceAt = offset;
-    open.read(offset, piece);
-    piece.flip();
+    buffer.clear().limit(bytes);
+    bufferOffset = offset;
+    open.read(offset, buffer);
+    buffer.flip();
   }
 
   private void open(long segment) throws IOException {
@@ -203,7 +203,7 @@ public final class WalTail implements Closeable {
       number = segment;
       offset = 0;
       read(WalFormat.SEGMENT_HEADER_BYTES);
-      WalFormat.SegmentHeader header = WalFormat.decodeHeader(name, piece, opened.size());
+      WalFormat.SegmentHeader header = WalFormat.decodeHeader(name, buffer, opened.size());
       if (header.number() != segment) {
         throw new CorruptionException(name, 16, "the segment says that it is " + header.number());
       }

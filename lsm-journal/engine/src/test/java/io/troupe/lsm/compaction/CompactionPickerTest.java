@@ -26,7 +26,7 @@ class CompactionPickerTest {
   private long files = 1;
 
   @Test
-  void leavesATreeInShapeAlone() throws IOException {
+  void picksNothingWhenLevelsMeetTargets() throws IOException {
     Version version =
         version(at(0, "a", "z", 100, 0), at(5, "a", "c", 400, 0), at(BOTTOM, "d", "f", 9_000, 0));
 
@@ -35,7 +35,7 @@ class CompactionPickerTest {
   }
 
   @Test
-  void mergesAllOfLevel0WithWhatOverlapsOnTheLastLevelAsLongAsThatIsSmall() throws IOException {
+  void mergesLevel0IntoSmallLastLevel() throws IOException {
     Version version =
         version(
             at(0, "b", "c", 100, 0),
@@ -55,7 +55,7 @@ class CompactionPickerTest {
   }
 
   @Test
-  void putsALevelBetweenWhenTheLastOneIsLarge() throws IOException {
+  void addsIntermediateLevelAboveLargeLastLevel() throws IOException {
     Version small = version(at(BOTTOM, "a", "z", 2_000, 0));
     Version large = version(at(BOTTOM, "a", "z", 2_001, 0));
     Version larger = version(at(BOTTOM, "a", "z", 20_100, 0));
@@ -90,7 +90,7 @@ class CompactionPickerTest {
   }
 
   @Test
-  void rewritesWhatWouldOverlapTooMuchOfTheLevelBelow() throws IOException {
+  void rewritesTableWithExcessiveGrandparentOverlap() throws IOException {
     Version version =
         version(
             at(4, "a", "c", 600, 0), at(BOTTOM, "a", "b", 5_000, 0), at(BOTTOM, "d", "e", 500, 0));
@@ -103,7 +103,7 @@ class CompactionPickerTest {
   }
 
   @Test
-  void takesTablesOfDeletesDownThoughTheirLevelIsNotFull() throws IOException {
+  void compactsTombstoneHeavyTablesEarly() throws IOException {
     Version version =
         version(at(5, "a", "c", 10, 60), at(5, "d", "f", 10, 40), at(BOTTOM, "a", "z", 1_000, 0));
 
@@ -120,7 +120,7 @@ class CompactionPickerTest {
   }
 
   @Test
-  void ridsTheLastLevelOfDeletesThatNoSnapshotNeeds() throws IOException {
+  void purgesBottommostTombstonesUnlessSnapshotNeedsThem() throws IOException {
     Version version = version(at(BOTTOM, "a", "c", 10, 60));
 
     Compaction picked = pick(version, false, 9).orElseThrow();
@@ -131,7 +131,7 @@ class CompactionPickerTest {
   }
 
   @Test
-  void takesEveryDeleteDownWhenTheDiskIsNearlyFull() throws IOException {
+  void compactsAllTombstonesOnNearlyFullDisk() throws IOException {
     Version version = version(at(0, "a", "c", 10, 1), at(BOTTOM, "d", "f", 10, 0));
 
     assertThat(pick(version, false)).isEmpty();
@@ -140,7 +140,7 @@ class CompactionPickerTest {
   }
 
   @Test
-  void dropsTablesThatADeleteOfARangeCoversUnlessASnapshotSeesThem() throws IOException {
+  void dropsRangeDeletedTablesUnlessSnapshotSeesThem() throws IOException {
     Version version =
         version(at(5, "b", "d", 10, 0), at(5, "e", "g", 10, 0), at(BOTTOM, "b", "k", 10, 0));
     var deletes = RangeTombstones.of(List.of(new RangeTombstone(bytes("b"), bytes("g"), 20)));
@@ -161,7 +161,7 @@ class CompactionPickerTest {
   }
 
   @Test
-  void runsBesideWhatIsInProgressOnlyWhereNothingIsShared() throws IOException {
+  void concurrentCompactionsShareNoTables() throws IOException {
     Version version =
         version(
             at(5, "a", "c", 600, 0),
@@ -183,7 +183,7 @@ class CompactionPickerTest {
   }
 
   @Test
-  void keepsTheBaseFreeForLevel0ThatWaitsForIt() throws IOException {
+  void reservesBaseLevelForWaitingLevel0() throws IOException {
     Version version =
         version(
             at(0, "a", "z", 10, 0),

@@ -6,7 +6,7 @@ import io.troupe.lsm.range.RangeTombstones;
 import io.troupe.lsm.version.TableMeta;
 import io.troupe.lsm.version.Version;
 import io.troupe.lsm.version.VersionEdit;
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -41,8 +41,8 @@ class CompactionSimTest {
   private long files;
 
   @Test
-  void keepsTheNewestOfAllAndComesToRest() {
-    Seeds.each(60, seed -> new CompactionSimTest().run(seed));
+  void keepsNewestVersionsAndConverges() {
+    SeededSimulationRunner.each(60, seed -> new CompactionSimTest().run(seed));
   }
 
   private void run(long seed) throws IOException {

@@ -31,7 +31,7 @@ class VersionFilterTest {
    * included. Every retained version is visible to some reader.
    */
   @Property(tries = 3_000)
-  void changesNothingThatAnyoneSees(@ForAll long seed) throws IOException {
+  void preservesEveryReadersView(@ForAll long seed) throws IOException {
     var random = new Random(seed);
     var pinned = new TreeSet<Long>();
     for (int left = random.nextInt(4); left > 0; left--) {
@@ -52,7 +52,7 @@ class VersionFilterTest {
     RangeTombstones ranges = RangeTombstones.of(deletes);
 
     List<Version> kept = new ArrayList<>();
-    try (var filter = new VersionFilter(new Listed(merged), snapshots, ranges, deeper(deep))) {
+    try (var filter = new VersionFilter(new ListCursor(merged), snapshots, ranges, deeper(deep))) {
       while (filter.next()) {
         kept.add(
             new Version(filter.copyKey()[0], filter.sequence(), filter.kind(), filter.copyValue()));
@@ -152,11 +152,11 @@ class VersionFilterTest {
     return new byte[] {(byte) key};
   }
 
-  private static final class Listed implements EntryCursor {
+  private static final class ListCursor implements EntryCursor {
     private final List<Version> versions;
     private int at = -1;
 
-    Listed(List<Version> versions) {
+    ListCursor(List<Version> versions) {
       this.versions = versions;
     }
 

@@ -31,7 +31,7 @@ final class FileDiskTest {
   /** The page cache holds older bytes. Only the first case is aligned. */
   @ParameterizedTest
   @CsvSource({"4096, 0, 8192", "4097, 0, 8192", "4096, 1, 8192", "4096, 0, 8191"})
-  void whatIsWrittenThroughIsReadLikeAllElse(int offset, int inMemory, int length)
+  void directWriteIsVisibleToBufferedReads(int offset, int inMemory, int length)
       throws IOException {
     byte[] expected = new byte[4 * PAGE];
     byte[] newer = new byte[length];
@@ -53,7 +53,7 @@ final class FileDiskTest {
   }
 
   @Test
-  void nothingIsWrittenThroughAFileThatIsClosedOrForReading() throws IOException {
+  void directWriteFailsOnClosedOrReadOnlyFile() throws IOException {
     DiskFile closed = FileDisk.in(dir).create("f");
     closed.close();
 
@@ -67,12 +67,14 @@ final class FileDiskTest {
   }
 
   @Test
-  void wholePagesPassTheMemoryOfTheSystem() throws IOException {
+  void alignedWritesBypassPageCache() throws IOException {
     assumeTrue(Set.of("ext4", "xfs").contains(Files.getFileStore(dir).type()));
     Path file = Files.createFile(dir.resolve("f"));
     MemorySegment page = MemorySegment.ofBuffer(pages(1));
 
-    assertThat(FileRange.writeDirectly(file, 0, page)).isTrue();
-    assertThat(FileRange.writeDirectly(file, 1, page)).as("as only O_DIRECT does").isFalse();
+    assertThat(FileRangeSyscalls.writeDirectly(file, 0, page)).isTrue();
+    assertThat(FileRangeSyscalls.writeDirectly(file, 1, page))
+        .as("as only O_DIRECT does")
+        .isFalse();
   }
 }

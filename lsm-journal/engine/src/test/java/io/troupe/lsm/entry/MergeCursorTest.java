@@ -12,7 +12,7 @@ class MergeCursorTest {
 
   /** Each open source holds cache blocks and a buffer, which would otherwise leak. */
   @Test
-  void closesWhatIsOpenWhereOneCannotBeOpened() {
+  void closesOpenedSourcesIfOneFailsToOpen() {
     List<Integer> closed = new ArrayList<>();
     List<MergeCursor.Opening> openings = new ArrayList<>();
     for (int i = 0; i < 3; i++) {

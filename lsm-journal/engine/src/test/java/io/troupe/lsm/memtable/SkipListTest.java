@@ -20,13 +20,13 @@ class SkipListTest {
 
   private record Version(byte[] key, long sequence) {}
 
-  private record Said(byte kind, byte[] value) {}
+  private record TypedValue(byte kind, byte[] value) {}
 
   @Property(tries = 300)
   void ordersVersionsAsASortedMapDoes(@ForAll long seed) throws IOException {
     var random = new Random(seed);
     var memtable = new Memtable(0, new SlabPool(random.nextInt(1 << 16)));
-    NavigableMap<Version, Said> map =
+    NavigableMap<Version, TypedValue> map =
         new TreeMap<>((a, b) -> Keys.compare(a.key(), a.sequence(), b.key(), b.sequence()));
     int shape = random.nextInt(3);
     int run = 0;
@@ -37,7 +37,7 @@ class SkipListTest {
       random.nextBytes(value);
       byte kind = random.nextInt(4) == 0 ? Kind.DELETE : Kind.PUT;
       put(memtable, key(run, shape), 1 + i / 7, kind, value);
-      map.put(new Version(key(run, shape), 1 + i / 7), new Said(kind, value));
+      map.put(new Version(key(run, shape), 1 + i / 7), new TypedValue(kind, value));
     }
 
     SkipList list = memtable.list(0);
@@ -70,7 +70,7 @@ class SkipListTest {
   }
 
   @Test
-  void givesItsMemoryBackWhenTheLastUserLetsGo() {
+  void recyclesSlabsAfterLastRelease() {
     var pool = new SlabPool(1 << 20);
     var memtable = new Memtable(0, pool);
     assertThat(memtable.bytes()).isZero();
@@ -83,13 +83,13 @@ class SkipListTest {
     memtable.retain();
 
     memtable.release();
-    assertThat(pool.spare()).isZero();
+    assertThat(pool.spareCount()).isZero();
     memtable.release();
-    assertThat(pool.spare()).isEqualTo(6);
+    assertThat(pool.spareCount()).isEqualTo(6);
 
     var next = new Memtable(0, pool);
     put(next, key(1, 0), 1, Kind.PUT, new byte[300]);
-    assertThat(pool.spare()).isEqualTo(4);
+    assertThat(pool.spareCount()).isEqualTo(4);
   }
 
   private static void put(Memtable memtable, byte[] key, long sequence, byte kind, byte[] value) {
@@ -100,7 +100,7 @@ class SkipListTest {
     memtable.put(operations, sequence);
   }
 
-  private static void compare(EntryCursor cursor, NavigableMap<Version, Said> map)
+  private static void compare(EntryCursor cursor, NavigableMap<Version, TypedValue> map)
       throws IOException {
     for (var entry : map.entrySet()) {
       assertThat(cursor.next()).isTrue();

@@ -17,7 +17,7 @@ class RangeTombstonesTest {
   @Property(tries = 300)
   void findsTheNewestThatCoversAKey(@ForAll long seed) {
     var random = new Random(seed);
-    List<RangeTombstone> deletes = some(random, 1 + random.nextInt(30));
+    List<RangeTombstone> deletes = randomTombstones(random, 1 + random.nextInt(30));
 
     RangeTombstones list = RangeTombstones.of(deletes);
     var growing = new GrowingTombstones();
@@ -41,9 +41,9 @@ class RangeTombstonesTest {
   }
 
   @Property(tries = 300)
-  void tellsWhetherAllOfARangeIsCovered(@ForAll long seed) {
+  void detectsFullyCoveredRange(@ForAll long seed) {
     var random = new Random(seed);
-    List<RangeTombstone> deletes = some(random, 1 + random.nextInt(8));
+    List<RangeTombstone> deletes = randomTombstones(random, 1 + random.nextInt(8));
     RangeTombstones list = RangeTombstones.of(deletes);
     for (int i = 0; i < 40; i++) {
       int first = random.nextInt(KEYS);
@@ -60,9 +60,9 @@ class RangeTombstonesTest {
   }
 
   @Property(tries = 300)
-  void takesWhatLiesInARange(@ForAll long seed) {
+  void clipsToRange(@ForAll long seed) {
     var random = new Random(seed);
-    List<RangeTombstone> deletes = some(random, 1 + random.nextInt(12));
+    List<RangeTombstone> deletes = randomTombstones(random, 1 + random.nextInt(12));
     int from = random.nextInt(KEYS);
     int to = from + random.nextInt(KEYS - from + 1);
 
@@ -77,7 +77,7 @@ class RangeTombstonesTest {
   }
 
   @Test
-  void manyDeletesSideBySideCostLittle() {
+  void manyDisjointTombstonesStayCompact() {
     var growing = new GrowingTombstones();
     long bytes = 0;
     for (int i = 0; i < 50_000; i++) {
@@ -101,7 +101,7 @@ class RangeTombstonesTest {
     return newest;
   }
 
-  private static List<RangeTombstone> some(Random random, int count) {
+  private static List<RangeTombstone> randomTombstones(Random random, int count) {
     List<RangeTombstone> deletes = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       int from = random.nextInt(KEYS);

@@ -23,15 +23,15 @@ class BlockCacheTest {
    * block's data.
    */
   @Test
-  void noReaderSeesTheMemoryOfOneBlockFilledWithAnother() throws Exception {
+  void readersNeverSeeReusedMemory() throws Exception {
     var cache = new BlockCache(64 << 10);
     int threads = 4;
     try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
       List<Future<Integer>> done = new ArrayList<>();
       for (int i = 0; i < threads; i++) {
         var random = new Random(i);
-        boolean forgets = i == 0;
-        done.add(pool.submit(() -> read(cache, random, forgets)));
+        boolean evictsTables = i == 0;
+        done.add(pool.submit(() -> read(cache, random, evictsTables)));
       }
       int hits = 0;
       for (Future<Integer> future : done) {
@@ -44,16 +44,16 @@ class BlockCacheTest {
     assertThat(cache.bytes()).as("nothing is pinned any more").isZero();
   }
 
-  private static int read(BlockCache cache, Random random, boolean forgets) {
+  private static int read(BlockCache cache, Random random, boolean evictsTables) {
     int hits = 0;
-    List<Block> held = new ArrayList<>();
+    List<SstableBlock> held = new ArrayList<>();
     for (int i = 0; i < 200_000; i++) {
       // Skewed access distribution.
       int number = random.nextInt(1 + random.nextInt(400));
       long table = number % 5;
       long offset = number * 4096L;
       int length = 100 + number * 13 % 3000;
-      Block block = cache.find(table, offset);
+      SstableBlock block = cache.find(table, offset);
       if (block != null) {
         hits++;
       } else {
@@ -68,25 +68,25 @@ class BlockCacheTest {
       if (random.nextInt(4) == 0) {
         held.add(block);
         if (held.size() > 3) {
-          Block released = held.removeFirst();
+          SstableBlock released = held.removeFirst();
           check(released, (int) (released.offset / 4096), released.length());
           released.release();
-          optimistic(released);
+          readOptimistically(released);
         }
       } else {
         block.release();
-        optimistic(block);
+        readOptimistically(block);
       }
-      if (forgets && i % 1_000 == 0) {
+      if (evictsTables && i % 1_000 == 0) {
         cache.remove(random.nextInt(5));
       }
     }
-    held.forEach(Block::release);
+    held.forEach(SstableBlock::release);
     return hits;
   }
 
   @Test
-  void keepsWhatIsReadAgainDuringALongScan() {
+  void hotBlocksSurviveLongScan() {
     var cache = new BlockCache(1 << 20);
     int hot = 100;
     for (int i = 0; i < hot; i++) {
@@ -95,7 +95,7 @@ class BlockCacheTest {
     int lost = 0;
     for (int i = 0; i < 10_000; i++) {
       put(cache, 2, i);
-      Block block = find(cache, 1, i % hot);
+      SstableBlock block = find(cache, 1, i % hot);
       if (block == null) {
         lost++;
         put(cache, 1, i % hot);
@@ -108,13 +108,13 @@ class BlockCacheTest {
   }
 
   @Test
-  void refusesWhatIsTooLargeAndWhatFindsNoPlace() {
+  void allocationFailsIfOversizedOrFragmented() {
     var cache = new BlockCache(32 << 10);
 
     assertThat(cache.allocate(1, 0, 20 << 10)).isNull();
     assertThat(new BlockCache(0).allocate(1, 0, 1)).isNull();
-    List<Block> pinned = new ArrayList<>();
-    for (Block block = cache.allocate(1, pinned.size(), 4 << 10);
+    List<SstableBlock> pinned = new ArrayList<>();
+    for (SstableBlock block = cache.allocate(1, pinned.size(), 4 << 10);
         block != null;
         block = cache.allocate(1, pinned.size(), 4 << 10)) {
       pinned.add(cache.publish(block));
@@ -128,7 +128,7 @@ class BlockCacheTest {
 
   /** Without memory for the cache, reads proceed uncached. */
   @Test
-  void refusesWhatThereIsNoMemoryFor() {
+  void backsOffWhenNativeMemoryIsExhausted() {
     var asked = new AtomicInteger();
     var cache =
         new BlockCache(
@@ -147,25 +147,25 @@ class BlockCacheTest {
   }
 
   private static void put(BlockCache cache, long table, int number) {
-    Block block = cache.allocate(table, number, 4096);
+    SstableBlock block = cache.allocate(table, number, 4096);
     if (block == null) {
       throw new AssertionError("no room though nothing is pinned");
     }
     cache.publish(block).release();
   }
 
-  private static @Nullable Block find(BlockCache cache, long table, int number) {
+  private static @Nullable SstableBlock find(BlockCache cache, long table, int number) {
     return cache.find(table, number);
   }
 
-  private static void fill(Block block, int number) {
+  private static void fill(SstableBlock block, int number) {
     MemorySegment body = block.body();
     for (long at = 0; at + 4 <= body.byteSize(); at += 4) {
       body.set(ValueLayout.JAVA_INT_UNALIGNED, at, number);
     }
   }
 
-  private static void check(Block block, int number, int length) {
+  private static void check(SstableBlock block, int number, int length) {
     assertThat(block.length()).isEqualTo(length);
     MemorySegment body = block.body();
     for (long at = 0; at + 4 <= body.byteSize(); at += 4) {
@@ -176,7 +176,7 @@ class BlockCacheTest {
   }
 
   /** Reads the way filters are read: without a pin, validating afterwards. */
-  private static void optimistic(Block block) {
+  private static void readOptimistically(SstableBlock block) {
     int number = (int) (block.offset / 4096);
     int seen = block.memory().get(ValueLayout.JAVA_INT_UNALIGNED, block.start());
     if (block.isPresent() && seen != number) {

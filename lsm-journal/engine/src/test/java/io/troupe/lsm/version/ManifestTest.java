@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.Index;
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ManifestTest {
 
-  private final SimDisk disk = new SimDisk(1, 1L << 30);
+  private final SimLsmDisk disk = new SimLsmDisk(1, 1L << 30);
 
   @Test
   void readsWhatWasWritten() throws IOException {
@@ -33,7 +33,7 @@ class ManifestTest {
   }
 
   @Test
-  void cutsATornEditAndRefusesABrokenOneBeforeAWholeOne() throws IOException {
+  void discardsTornTailButRejectsEarlierCorruption() throws IOException {
     int[] ends = write();
     String file = ManifestFormat.fileName(1);
 
@@ -53,18 +53,18 @@ class ManifestTest {
 
   /** Any subset of the unsynced directory changes may survive. */
   @Test
-  void oneManifestIsTheCurrentOneWhereverThePowerFails() throws IOException {
+  void manifestSwitchIsAtomicUnderPowerLoss() throws IOException {
     write();
     Version next =
         Version.empty().apply(new VersionEdit(List.of(), List.of(), List.of(), 21, 5, 9));
     boolean interrupted = true;
     for (long at = 0; interrupted; at++) {
-      for (int fate = 0; fate < 60; fate++) {
-        SimDisk each = disk.afterPowerLoss().losePowerAt(at);
+      for (int outcome = 0; outcome < 60; outcome++) {
+        SimLsmDisk each = disk.afterPowerLoss().losePowerAt(at);
         try {
           Manifest.create(each, next, 2).close();
           interrupted = false;
-        } catch (SimDisk.PowerLoss e) {
+        } catch (SimLsmDisk.PowerLoss e) {
           interrupted = true;
         }
         Version found = Manifest.load(each.afterPowerLoss()).orElseThrow();

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class TableMetaTest {
 
   @Test
-  void eachKeyIsInFrontOfATableInItOrBehindIt() {
+  void classifiesKeysAgainstTableBounds() {
     for (boolean openEnd : new boolean[] {false, true}) {
       var table = new TableMeta(1, 0, 9, 2, 0, 1, 1, 2, new byte[] {2}, new byte[] {5}, openEnd);
       for (byte i = 0; i < 8; i++) {

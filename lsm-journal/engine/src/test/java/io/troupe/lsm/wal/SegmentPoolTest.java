@@ -22,7 +22,7 @@ final class SegmentPoolTest {
   @TempDir Path directory;
 
   @Test
-  void whatNobodyWroteIsGoneAfterItIsGivenBack() throws IOException {
+  void deletesUnusedSegmentsOnShutdown() throws IOException {
     FileDisk disk = FileDisk.in(directory);
     try (var pool = new SegmentPool(disk, SEGMENT_BYTES, 1)) {
       pool.take().file().close();
@@ -41,7 +41,7 @@ final class SegmentPoolTest {
   }
 
   @Test
-  void aStoreThatIsClosedLeavesNoSegmentThatNobodyWrote() throws IOException {
+  void closedStoreLeavesNoUnusedSegment() throws IOException {
     byte[] key = {1};
     FileDisk disk = FileDisk.in(directory);
     for (int round = 1; round <= 3; round++) {
@@ -57,7 +57,7 @@ final class SegmentPoolTest {
       // Each start uses one new segment and leaves no later one. Older ones remain until flushed.
       List<Long> segments = WalReplay.segments(disk);
       assertThat(segments.getLast()).isEqualTo(round);
-      assertThat(disk.list()).noneMatch(name -> name.endsWith(SegmentPool.TEMPORARY));
+      assertThat(disk.list()).noneMatch(name -> name.endsWith(SegmentPool.TEMP_SUFFIX));
     }
   }
 }

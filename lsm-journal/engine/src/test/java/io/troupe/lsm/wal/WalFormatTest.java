@@ -20,7 +20,7 @@ class WalFormatTest {
 
   private static final long SALT = 0x1234_5678_9abc_def0L;
 
-  private static String told(long sequence, int epoch, Operations operations) {
+  private static String describe(long sequence, int epoch, Operations operations) {
     var text = new StringBuilder("batch " + sequence + " of " + epoch);
     while (operations.next()) {
       text.append(' ').append(operations.index()).append(' ').append(operations.kind());
@@ -73,9 +73,9 @@ class WalFormatTest {
       assertThat(header.start()).isEqualTo(3);
       assertThat(header.count()).isEqualTo(keys.size());
       assertThat(header.epoch()).isEqualTo(epoch);
-      List<String> told = new ArrayList<>();
-      WalFormat.visit(frame, 0, header, 9 + skipped, (s, e, o) -> told.add(told(s, e, o)));
-      assertThat(told).isEqualTo(expected);
+      List<String> decoded = new ArrayList<>();
+      WalFormat.visit(frame, 0, header, 9 + skipped, (s, e, o) -> decoded.add(describe(s, e, o)));
+      assertThat(decoded).isEqualTo(expected);
     }
   }
 

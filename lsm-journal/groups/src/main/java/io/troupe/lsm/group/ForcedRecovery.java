@@ -29,8 +29,8 @@ public final class ForcedRecovery {
   private ForcedRecovery() {}
 
   /** The newest membership in a member's log, committed or not. */
-  public static Membership membership(GroupStart member) {
-    return member.loaded().outline().membership();
+  public static Membership membership(GroupMemberStorage member) {
+    return member.loaded().logSummary().membership();
   }
 
   /**
@@ -41,16 +41,19 @@ public final class ForcedRecovery {
    * @param amend adds changes to the last batch; called when the ranges have the final state
    */
   public static void continueAlone(
-      GroupStart member, MemberId successor, Consumer<WriteBatch> amend) {
+      GroupMemberStorage member, MemberId successor, Consumer<WriteBatch> amend) {
     applyRest(member);
-    Position last = member.loaded().outline().last();
+    Position last = member.loaded().logSummary().last();
     long epoch = Math.max(member.loaded().promised(), last.epoch()) + EPOCH_GAP;
     var alone =
         new Membership(Math.addExact(membership(member).view(), VIEW_GAP), Set.of(successor));
     var batch = new WriteBatch().reclaiming();
     member
         .log()
-        .installed(batch, new StateAt(new Position(epoch, last.index() + INDEX_GAP), alone), false);
+        .installed(
+            batch,
+            new PositionAndMembership(new Position(epoch, last.index() + INDEX_GAP), alone),
+            false);
     member.log().promise(batch, epoch);
     member.log().member(batch, successor);
     amend.accept(batch);
@@ -58,9 +61,9 @@ public final class ForcedRecovery {
   }
 
   /** Any entry may have been acknowledged without this member learning that it was committed. */
-  private static void applyRest(GroupStart member) {
-    StateAt at = member.loaded().applied();
-    long last = member.loaded().outline().lastIndex();
+  private static void applyRest(GroupMemberStorage member) {
+    PositionAndMembership at = member.loaded().applied();
+    long last = member.loaded().logSummary().lastIndex();
     while (at.index() < last) {
       List<LogEntry> entries;
       try (Snapshot now = member.store().snapshot()) {
@@ -77,7 +80,7 @@ public final class ForcedRecovery {
           case LogEntry.Members(Membership next) -> voters = next;
           case LogEntry.Barrier() -> {}
         }
-        at = new StateAt(entry.position(), voters);
+        at = new PositionAndMembership(entry.position(), voters);
         member.log().applied(batch, at);
         member.store().commitAndWait(batch, Durability.OS);
       }

@@ -28,39 +28,39 @@ import org.slf4j.LoggerFactory;
  * dropped and retransmitted), the entry cache, sends per member, chunks in flight and concurrent
  * snapshots.
  *
- * <p>A store failure or an inconsistency stops the member, and {@link Outlet#failed} reports the
- * cause. A full or busy store only makes the member wait.
+ * <p>A store failure or an inconsistency stops the member, and {@link GroupMemberEffects#failed}
+ * reports the cause. A full or busy store only makes the member wait.
  */
 public final class GroupMember implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
 
   /** A member that lags by at most this many entries counts as caught up. */
-  public static final int ON_ITS_WAY = 64;
+  public static final int MAX_CAUGHT_UP_LAG = 64;
 
   private final GroupSettings settings;
   private final GroupStore store;
   private final LongSupplier nanoClock;
-  private final Outlet outlet;
-  private final MemberThread thread;
+  private final GroupMemberEffects groupMemberEffects;
+  private final GroupMemberExecutor thread;
   private final ReplicatedLog core;
-  private final Recent recent;
-  private final Copies copies;
-  private final Service service;
-  private final EntryCheck check;
-  private final Intake intake;
-  private final Proposals proposals = new Proposals();
-  private final CommitLane persistLane;
-  private final CommitLane applyLane;
-  private final CommitLane trimLane;
-  private final CommitLane stagingLane;
-  private final PersistQueue persist;
-  private final Applier applier;
-  private final Shipper shipper;
+  private final LogEntryCache logEntryCache;
+  private final LogCacheUpdater logCacheUpdater;
+  private final MasterServingState masterServingState;
+  private final LogEntryValidator check;
+  private final LowSpaceAdmission lowSpaceAdmission;
+  private final PendingProposalTable pendingProposalTable = new PendingProposalTable();
+  private final SerialBatchCommitter persistCommitter;
+  private final SerialBatchCommitter applyCommitter;
+  private final SerialBatchCommitter trimCommitter;
+  private final SerialBatchCommitter stagingCommitter;
+  private final LogWriteQueue persist;
+  private final LogApplier applier;
+  private final LogShipper shipper;
   private final SnapshotSender sender;
-  private final Installation installation;
+  private final SnapshotInstaller snapshotInstaller;
   private final SnapshotReceiver receiver;
-  private final LogTrim trim;
+  private final LogTrimmer trim;
   private final Deque<LogInput> inputs = new ArrayDeque<>();
   private boolean leaseHeld;
   private boolean working;
@@ -74,55 +74,66 @@ public final class GroupMember implements AutoCloseable {
    * @param transferIds supplies ids that are unique even across restarts
    */
   public GroupMember(
-      GroupStart start,
+      GroupMemberStorage start,
       Executor self,
       Executor reader,
       LongSupplier nanoClock,
       LongSupplier transferIds,
-      Outlet outlet) {
+      GroupMemberEffects groupMemberEffects) {
     this.settings = start.settings();
     this.store = start.store();
     this.nanoClock = nanoClock;
-    this.outlet = outlet;
-    this.thread = new MemberThread(self, reader, this::fail);
-    LogStore log = start.log();
-    Staging staging = start.staging();
-    StateRanges ranges = start.ranges();
-    Loaded loaded = start.loaded();
-    LogSizes sizes = start.sizes();
-    this.service = new Service(outlet);
+    this.groupMemberEffects = groupMemberEffects;
+    this.thread = new GroupMemberExecutor(self, reader, this::fail);
+    GroupLogStore log = start.log();
+    SnapshotStagingArea staging = start.staging();
+    ResolvedKeyRanges ranges = start.ranges();
+    LoadedLogState loaded = start.loaded();
+    LogSizeTracker sizes = start.sizes();
+    this.masterServingState = new MasterServingState(groupMemberEffects);
     this.core =
         new ReplicatedLog(
             settings.self(),
             settings.log(),
-            loaded.outline(),
+            loaded.logSummary(),
             loaded.promised(),
             loaded.applied().index());
-    this.check = new EntryCheck(settings.ranges());
-    this.recent = new Recent(settings.cacheBytes());
-    this.persistLane = new CommitLane(store, thread);
-    this.applyLane = new CommitLane(store, thread);
-    this.trimLane = new CommitLane(store, thread);
-    this.intake = new Intake(store, core);
-    this.stagingLane = new CommitLane(store, thread, this::installsAnyway);
+    this.check = new LogEntryValidator(settings.ranges());
+    this.logEntryCache = new LogEntryCache(settings.cacheBytes());
+    this.persistCommitter = new SerialBatchCommitter(store, thread);
+    this.applyCommitter = new SerialBatchCommitter(store, thread);
+    this.trimCommitter = new SerialBatchCommitter(store, thread);
+    this.lowSpaceAdmission = new LowSpaceAdmission(store, core);
+    this.stagingCommitter = new SerialBatchCommitter(store, thread, this::snapshotMayUseReserve);
     this.persist =
-        new PersistQueue(log, staging, persistLane, loaded.outline().lastIndex(), this::persisted);
+        new LogWriteQueue(
+            log, staging, persistCommitter, loaded.logSummary().lastIndex(), this::persisted);
     this.applier =
-        new Applier(
+        new LogApplier(
             store,
             thread,
             log,
             ranges,
             core,
-            recent,
-            applyLane,
+            logEntryCache,
+            applyCommitter,
             loaded.applied(),
-            this::progressed);
-    this.shipper = new Shipper(store, thread, log, recent, outlet, settings.messageBytes());
-    this.copies = new Copies(core, recent, sizes, shipper, proposals, loaded.outline().lastIndex());
-    this.sender = new SnapshotSender(store, thread, log, ranges, settings, outlet, transferIds);
-    this.installation =
-        new Installation(
+            this::onApplied);
+    this.shipper =
+        new LogShipper(
+            store, thread, log, logEntryCache, groupMemberEffects, settings.messageBytes());
+    this.logCacheUpdater =
+        new LogCacheUpdater(
+            core,
+            logEntryCache,
+            sizes,
+            shipper,
+            pendingProposalTable,
+            loaded.logSummary().lastIndex());
+    this.sender =
+        new SnapshotSender(store, thread, log, ranges, settings, groupMemberEffects, transferIds);
+    this.snapshotInstaller =
+        new SnapshotInstaller(
             store,
             thread,
             log,
@@ -131,12 +142,18 @@ public final class GroupMember implements AutoCloseable {
             core,
             applier,
             persist,
-            stagingLane,
+            stagingCommitter,
             this::installed);
     this.receiver =
         new SnapshotReceiver(
-            core, staging, ranges, installation, stagingLane, outlet, settings.log().retryNanos());
-    this.trim = new LogTrim(log, sizes, core, sender, trimLane, this::input);
+            core,
+            staging,
+            ranges,
+            snapshotInstaller,
+            stagingCommitter,
+            groupMemberEffects,
+            settings.log().retryNanos());
+    this.trim = new LogTrimmer(log, sizes, core, sender, trimCommitter, this::input);
   }
 
   // ---- inputs
@@ -147,13 +164,13 @@ public final class GroupMember implements AutoCloseable {
         () -> {
           long now = nanoClock.getAsLong();
           switch (message) {
-            case GroupMessage.OfLog(LogMessage ofLog) -> receivedOfLog(from, ofLog);
+            case GroupMessage.OfLog(LogMessage ofLog) -> onLogMessage(from, ofLog);
             case GroupMessage.Offer offer -> {
-              input(new LogInput.Fed(from));
+              input(new LogInput.SnapshotActivity(from));
               receiver.onOffer(from, offer, now);
             }
             case GroupMessage.Chunk chunk -> {
-              input(new LogInput.Fed(from));
+              input(new LogInput.SnapshotActivity(from));
               receiver.onChunk(from, chunk, now);
             }
             case GroupMessage.Pull pull -> sender.onPull(from, pull, now);
@@ -170,13 +187,13 @@ public final class GroupMember implements AutoCloseable {
     guarded(
         () -> {
           long now = nanoClock.getAsLong();
-          persistLane.onTick();
-          applyLane.onTick();
-          trimLane.onTick();
-          stagingLane.onTick();
+          persistCommitter.onTick();
+          applyCommitter.onTick();
+          trimCommitter.onTick();
+          stagingCommitter.onTick();
           sender.onTick(now);
           receiver.onTick(now);
-          input(new LogInput.Room(store.hasRoom()));
+          input(new LogInput.SpaceStatus(store.hasSpace()));
           input(new LogInput.Tick());
         });
   }
@@ -197,15 +214,15 @@ public final class GroupMember implements AutoCloseable {
    * Determines what is committed without a lease, unless a master exists. Used when no member seems
    * able to acquire the lease. Cancelled by {@link #leaseLost}.
    */
-  public void find() {
-    guarded(() -> input(new LogInput.Find()));
+  public void searchForMaster() {
+    guarded(() -> input(new LogInput.SearchForMaster()));
   }
 
   /**
    * Starts or stops replicating to a non-voting member. Only a serving member remembers its
    * learners.
    */
-  public void learner(MemberId member, boolean wanted) {
+  public void setLearner(MemberId member, boolean wanted) {
     guarded(() -> input(new LogInput.Learner(member, wanted)));
   }
 
@@ -229,7 +246,7 @@ public final class GroupMember implements AutoCloseable {
    *     not own
    */
   public CompletionStage<Long> propose(WriteBatch batch) {
-    byte[] bytes = PortableBatch.encode(batch, settings.ranges());
+    byte[] bytes = PortableBatchCodec.encode(batch, settings.ranges());
     if (bytes.length > GroupSettings.MAX_CONTENT_BYTES) {
       return refused(
           ProposalException.Kind.TOO_LARGE,
@@ -246,14 +263,14 @@ public final class GroupMember implements AutoCloseable {
    * Proposes a membership that adds or removes at most one voter. Completes like {@link #propose}.
    */
   public CompletionStage<Long> changeMembership(Membership membership) {
-    return propose(new LogEntry.Members(membership), EntryFormat.OVERHEAD_BYTES);
+    return propose(new LogEntry.Members(membership), LogEntryFormat.OVERHEAD_BYTES);
   }
 
   /** Stops the member. Writes in flight may still reach the disk. */
   @Override
   public void close() {
-    if (!thread.hasEnded()) {
-      end("it was closed");
+    if (!thread.isStopped()) {
+      stop("it was closed");
     }
   }
 
@@ -261,9 +278,12 @@ public final class GroupMember implements AutoCloseable {
    * Completes when a stopped member has no writes in flight. Loading its log earlier may miss
    * entries.
    */
-  public CompletableFuture<Void> written() {
+  public CompletableFuture<Void> pendingWritesDone() {
     return CompletableFuture.allOf(
-        persistLane.answered(), applyLane.answered(), trimLane.answered(), stagingLane.answered());
+        persistCommitter.lastCommitDone(),
+        applyCommitter.lastCommitDone(),
+        trimCommitter.lastCommitDone(),
+        stagingCommitter.lastCommitDone());
   }
 
   // ---- status
@@ -273,7 +293,7 @@ public final class GroupMember implements AutoCloseable {
    * it holds the lease.
    */
   public boolean isServing() {
-    return service.isServing();
+    return masterServingState.isServing();
   }
 
   /** The current master, as far as this member knows. */
@@ -295,7 +315,7 @@ public final class GroupMember implements AutoCloseable {
     return core.membershipAt(core.committed());
   }
 
-  public long last() {
+  public long lastIndex() {
     return core.last().index();
   }
 
@@ -310,38 +330,38 @@ public final class GroupMember implements AutoCloseable {
   }
 
   /** Proposals that are neither applied nor refused. */
-  public int underWay() {
-    return proposals.count();
+  public int pendingProposals() {
+    return pendingProposalTable.count();
   }
 
   /**
    * The index up to which a member's log matches; empty unless this member is master and replicates
    * to it.
    */
-  public Optional<Long> match(MemberId member) {
-    return core.match(member);
+  public Optional<Long> matchIndex(MemberId member) {
+    return core.matchIndex(member);
   }
 
   /** Whether a message from a master arrived recently. */
-  public boolean hearsMaster() {
-    return core.hearsMaster();
+  public boolean hasRecentMasterContact() {
+    return core.hasRecentMasterContact();
   }
 
   /** Whether the disk has been unresponsive for so long that another member should be master. */
-  public boolean isStuck() {
-    return core.isStuck();
+  public boolean isDiskStalled() {
+    return core.isDiskStalled();
   }
 
   /**
    * Whether proposals that need space are accepted, which requires space here and on a majority.
    */
-  public boolean hasRoom() {
-    return store.hasRoom() && core.othersHaveRoom();
+  public boolean hasSpace() {
+    return store.hasSpace() && core.othersHaveSpace();
   }
 
   /** Whether this member is full and about to hand over to one that has space. */
-  public boolean handsOverForRoom() {
-    return !store.hasRoom() && core.handsOverForRoom();
+  public boolean isHandingOverForSpace() {
+    return !store.hasSpace() && core.isHandingOverForSpace();
   }
 
   /** Whether this member is becoming master and still determining what is committed. */
@@ -355,27 +375,27 @@ public final class GroupMember implements AutoCloseable {
   }
 
   /** How far this member has caught up. */
-  public MemberProgress progress() {
+  public CatchUpProgress progress() {
     if (isServing()) {
-      return new MemberProgress(true, 100);
+      return new CatchUpProgress(true, 100);
     }
-    Optional<TransferProgress> snapshot = transferProgress();
+    Optional<SnapshotTransferProgress> snapshot = transferProgress();
     if (snapshot.isPresent()) {
-      TransferProgress p = snapshot.get();
-      return new MemberProgress(
-          false, p.of() == 0 ? 0 : (int) Math.min(99, 99 * p.bytes() / p.of()));
+      SnapshotTransferProgress p = snapshot.get();
+      return new CatchUpProgress(
+          false, p.totalBytes() == 0 ? 0 : (int) Math.min(99, 99 * p.bytes() / p.totalBytes()));
     }
     long committed = core.committedByMaster();
-    if (core.masterHint().isEmpty() || installation.isActive()) {
-      return MemberProgress.UNKNOWN;
+    if (core.masterHint().isEmpty() || snapshotInstaller.isActive()) {
+      return CatchUpProgress.UNKNOWN;
     }
-    return applied() + ON_ITS_WAY >= committed
-        ? new MemberProgress(true, 100)
-        : new MemberProgress(false, (int) (99 * applied() / committed));
+    return applied() + MAX_CAUGHT_UP_LAG >= committed
+        ? new CatchUpProgress(true, 100)
+        : new CatchUpProgress(false, (int) (99 * applied() / committed));
   }
 
   /** The progress of the incoming snapshot, if any. */
-  public Optional<TransferProgress> transferProgress() {
+  public Optional<SnapshotTransferProgress> transferProgress() {
     return receiver.progress();
   }
 
@@ -387,30 +407,32 @@ public final class GroupMember implements AutoCloseable {
   // ---- internals
 
   private void guarded(Runnable task) {
-    if (!thread.hasEnded()) {
+    if (!thread.isStopped()) {
       thread.guarded(task);
     }
   }
 
-  private void receivedOfLog(MemberId from, LogMessage received) {
+  private void onLogMessage(MemberId from, LogMessage received) {
     LogMessage message = received;
-    boolean brings = message instanceof LogMessage.Append || message instanceof LogMessage.Fetched;
-    if (brings && (installation.isEnding() || persist.bytes() > settings.unwrittenBytes())) {
+    boolean hasEntries =
+        message instanceof LogMessage.Append || message instanceof LogMessage.Fetched;
+    if (hasEntries
+        && (snapshotInstaller.isFinalizing() || persist.bytes() > settings.unwrittenBytes())) {
       return; // will be retransmitted
     }
-    if (brings && intake.refuses(message)) {
+    if (hasEntries && lowSpaceAdmission.refuses(message)) {
       // The entries will be retransmitted, perhaps with one that frees space. Report the reason to
       // the master.
-      if (!(message instanceof LogMessage.Append append) || !core.has(append.after())) {
+      if (!(message instanceof LogMessage.Append append) || !core.contains(append.after())) {
         return;
       }
-      input(new LogInput.Room(false));
+      input(new LogInput.SpaceStatus(false));
       message =
           new LogMessage.Append(append.epoch(), append.after(), List.of(), append.committed());
     }
     try {
       check.check(message);
-    } catch (MalformedException e) {
+    } catch (MalformedGroupDataException e) {
       LOG.warn("group={} from={} refused={}", settings.group(), from, e.getMessage());
       return;
     }
@@ -421,29 +443,32 @@ public final class GroupMember implements AutoCloseable {
    * Whether a snapshot may use the store's reserve. A started installation must finish, since the
    * member has no valid state until then.
    */
-  private boolean installsAnyway() {
-    return installation.isActive() ? store.hasReserve() : intake.mayUseReserve();
+  private boolean snapshotMayUseReserve() {
+    return snapshotInstaller.isActive() ? store.hasReserve() : lowSpaceAdmission.mayUseReserve();
   }
 
   private CompletionStage<Long> propose(LogEntry.Content content, long bytes) {
-    if (thread.hasEnded()) {
+    if (thread.isStopped()) {
       return refused(ProposalException.Kind.ENDED, "the member has stopped");
     }
     if (!isServing()) {
       return refused(ProposalException.Kind.NOT_MASTER, settings.self() + " is not the master");
     }
-    if (Intake.grows(content) && !hasRoom()) {
+    if (LowSpaceAdmission.needsSpace(content) && !hasSpace()) {
       return refused(
           ProposalException.Kind.NO_SPACE,
           "the disk is nearly full on the master or on a majority of the members");
     }
-    if (proposals.count() >= settings.proposals()
-        || proposals.bytes() + bytes > settings.proposalBytes()) {
+    if (pendingProposalTable.count() >= settings.proposals()
+        || pendingProposalTable.bytes() + bytes > settings.proposalBytes()) {
       return refused(
           ProposalException.Kind.OVERLOADED,
-          proposals.count() + " proposals of " + proposals.bytes() + " bytes are already pending");
+          pendingProposalTable.count()
+              + " proposals of "
+              + pendingProposalTable.bytes()
+              + " bytes are already pending");
     }
-    CompletableFuture<Long> done = proposals.offer(content, bytes);
+    CompletableFuture<Long> done = pendingProposalTable.offer(content, bytes);
     guarded(() -> input(new LogInput.Propose(content)));
     return done;
   }
@@ -460,11 +485,11 @@ public final class GroupMember implements AutoCloseable {
     }
     working = true;
     try {
-      while (!inputs.isEmpty() && !thread.hasEnded()) {
+      while (!inputs.isEmpty() && !thread.isStopped()) {
         LogInput next = inputs.remove();
-        copies.before(next);
+        logCacheUpdater.beforeInput(next);
         for (LogEffect effect : core.on(next, nanoClock.getAsLong())) {
-          carryOut(effect);
+          execute(effect);
         }
       }
     } finally {
@@ -486,69 +511,70 @@ public final class GroupMember implements AutoCloseable {
     }
   }
 
-  private void carryOut(LogEffect effect) {
+  private void execute(LogEffect effect) {
     switch (effect) {
       case LogEffect.PersistPromise promise -> persist.promise(promise);
       case LogEffect.PersistEntries entries -> {
-        copies.taken(entries);
+        logCacheUpdater.onAppended(entries);
         persist.entries(entries);
       }
       case LogEffect.Send(MemberId to, LogMessage message) ->
-          outlet.send(to, new GroupMessage.OfLog(message));
+          groupMemberEffects.send(to, new GroupMessage.OfLog(message));
       case LogEffect.Ship ship -> shipper.ship(ship);
       case LogEffect.ShipSnapshot(MemberId to, long epoch) -> {
-        if (!installation.isActive()) {
+        if (!snapshotInstaller.isActive()) {
           sender.ship(to, applied(), nanoClock.getAsLong());
         }
       }
       case LogEffect.Commit(long index) -> applier.commit(index);
-      case LogEffect.Serve(long epoch) -> service.begin(epoch, core.committed(), applied());
+      case LogEffect.Serve(long epoch) ->
+          masterServingState.begin(epoch, core.committed(), applied());
       case LogEffect.StopServing(long epoch) -> stopServing();
       case LogEffect.Rejected(LogEntry.Content content, String why) ->
-          proposals.rejected(
+          pendingProposalTable.rejected(
               content,
               new ProposalException(
                   content instanceof LogEntry.Members && core.isServing()
                       ? ProposalException.Kind.REFUSED
                       : ProposalException.Kind.NOT_MASTER,
                   why));
-      case LogEffect.ReleaseLease(Optional<MemberId> to) -> outlet.releaseLease(to);
+      case LogEffect.ReleaseLease(Optional<MemberId> to) -> groupMemberEffects.releaseLease(to);
     }
   }
 
   private void persisted(long ticket) {
-    recent.trim(persist.pendingFrom());
+    logEntryCache.trim(persist.pendingFrom());
     input(new LogInput.Persisted(ticket));
   }
 
-  private void progressed() {
+  private void onApplied() {
     long applied = applied();
-    proposals.applied(applied);
-    service.applied(applied);
-    if (!installation.isActive()) {
+    pendingProposalTable.applied(applied);
+    masterServingState.applied(applied);
+    if (!snapshotInstaller.isActive()) {
       trim.applied(applied);
     }
   }
 
   private void stopServing() {
-    proposals.unknown(
+    pendingProposalTable.failUncommitted(
         core.committed(),
         new ProposalException(
             ProposalException.Kind.UNKNOWN,
             settings.self() + " stopped serving before the outcome was known"));
-    service.end();
+    masterServingState.end();
   }
 
   private void fail(Throwable why) {
-    end(why.toString());
-    outlet.failed(why);
+    stop(why.toString());
+    groupMemberEffects.failed(why);
   }
 
-  private void end(String why) {
-    thread.end();
+  private void stop(String why) {
+    thread.stop();
     sender.close();
-    proposals.end(
+    pendingProposalTable.failAll(
         new ProposalException(ProposalException.Kind.UNKNOWN, "the member has stopped: " + why));
-    service.end();
+    masterServingState.end();
   }
 }

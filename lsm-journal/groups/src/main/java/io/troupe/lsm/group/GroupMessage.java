@@ -26,9 +26,9 @@ public sealed interface GroupMessage {
    * Requests snapshot chunks.
    *
    * @param next the first missing chunk; earlier ones are on the receiver's disk
-   * @param again whether this is a retry because no chunk arrived
+   * @param retry whether this is a retry because no chunk arrived
    */
-  record Pull(long transfer, long next, boolean again) implements GroupMessage {}
+  record Pull(long transfer, long next, boolean retry) implements GroupMessage {}
 
   /**
    * A part of a snapshot.

@@ -27,7 +27,7 @@ public record GroupRanges(List<Owned> ranges) {
       throw new IllegalArgumentException("a group of " + ranges.size() + " ranges");
     }
     for (Owned owned : ranges) {
-      if (owned.index().startsWith(LogStore.RESERVED)) {
+      if (owned.index().startsWith(GroupLogStore.RESERVED)) {
         throw new IllegalArgumentException("index " + owned.index() + " is reserved");
       }
     }

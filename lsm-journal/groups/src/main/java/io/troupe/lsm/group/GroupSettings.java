@@ -1,6 +1,6 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.LogSettings;
+import io.troupe.lsm.replicated.LogReplicationSettings;
 import io.troupe.lsm.replicated.MemberId;
 
 /**
@@ -19,8 +19,8 @@ public record GroupSettings(
     GroupId group,
     MemberId self,
     GroupRanges ranges,
-    LogSettings log,
-    LogLimits limits,
+    LogReplicationSettings log,
+    LogRetentionLimits limits,
     int proposals,
     long proposalBytes,
     long cacheBytes,
@@ -55,8 +55,8 @@ public record GroupSettings(
         group,
         self,
         ranges,
-        new LogSettings(200_000_000L, 64),
-        new LogLimits(100_000, 64 << 20),
+        new LogReplicationSettings(200_000_000L, 64),
+        new LogRetentionLimits(100_000, 64 << 20),
         1024,
         8 << 20,
         4 << 20,

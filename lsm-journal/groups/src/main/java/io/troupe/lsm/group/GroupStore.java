@@ -27,7 +27,7 @@ public interface GroupStore {
   Snapshot snapshot();
 
   /** Whether the store accepts batches that need space. */
-  boolean hasRoom();
+  boolean hasSpace();
 
   /**
    * Whether a nearly full store has enough reserve for the writes that a group needs to make
@@ -65,7 +65,7 @@ public interface GroupStore {
       }
 
       @Override
-      public boolean hasRoom() {
+      public boolean hasSpace() {
         return store.hasRoom();
       }
 

@@ -22,61 +22,62 @@ final class SnapshotSender {
   private static final int MAX_TRANSFERS = 2; // each pins a snapshot
 
   /** Retry intervals of silence after which a transfer is abandoned. */
-  private static final int PATIENCE = 30;
+  private static final int ABANDON_AFTER_RETRIES = 30;
 
   /** Retry intervals of silence after which a transfer restarts, if the receiver still needs it. */
-  private static final int SILENCE = 10;
+  private static final int RESTART_AFTER_RETRIES = 10;
 
-  private static final class Outgoing {
+  private static final class OutgoingTransfer {
     final long transfer;
-    final SnapshotSource source;
-    final long holds;
-    final TreeMap<Long, GroupMessage.Chunk> kept = new TreeMap<>();
-    SnapshotSource.@Nullable Opened opened;
-    long made;
+    final SnapshotChunkReader source;
+    final long retainAfter;
+    final TreeMap<Long, GroupMessage.Chunk> unacknowledged = new TreeMap<>();
+    SnapshotChunkReader.@Nullable SnapshotInfo snapshotInfo;
+    long nextChunk;
     long acknowledged;
     boolean reading;
     boolean exhausted;
-    long heardAt;
+    long lastPullAt;
 
-    Outgoing(long transfer, SnapshotSource source, long holds, long now) {
+    OutgoingTransfer(long transfer, SnapshotChunkReader source, long retainAfter, long now) {
       this.transfer = transfer;
       this.source = source;
-      this.holds = holds;
-      this.heardAt = now;
+      this.retainAfter = retainAfter;
+      this.lastPullAt = now;
     }
   }
 
   private final GroupStore store;
-  private final MemberThread thread;
-  private final LogStore log;
-  private final StateRanges ranges;
+  private final GroupMemberExecutor thread;
+  private final GroupLogStore log;
+  private final ResolvedKeyRanges ranges;
   private final GroupSettings settings;
-  private final Outlet outlet;
+  private final GroupMemberEffects groupMemberEffects;
   private final LongSupplier transferIds;
-  private final Map<MemberId, Outgoing> transfers = new HashMap<>();
+  private final Map<MemberId, OutgoingTransfer> transfers = new HashMap<>();
 
   SnapshotSender(
       GroupStore store,
-      MemberThread thread,
-      LogStore log,
-      StateRanges ranges,
+      GroupMemberExecutor thread,
+      GroupLogStore log,
+      ResolvedKeyRanges ranges,
       GroupSettings settings,
-      Outlet outlet,
+      GroupMemberEffects groupMemberEffects,
       LongSupplier transferIds) {
     this.store = store;
     this.thread = thread;
     this.log = log;
     this.ranges = ranges;
     this.settings = settings;
-    this.outlet = outlet;
+    this.groupMemberEffects = groupMemberEffects;
     this.transferIds = transferIds;
   }
 
   /** Starts a transfer to a member, or repeats its offer. */
   void ship(MemberId to, long applied, long now) {
-    Outgoing known = transfers.get(to);
-    if (known != null && now - known.heardAt > SILENCE * settings.log().retryNanos()) {
+    OutgoingTransfer known = transfers.get(to);
+    if (known != null
+        && now - known.lastPullAt > RESTART_AFTER_RETRIES * settings.log().retryNanos()) {
       onClose(to, known.transfer); // the receiver may have restarted and lost the transfer
     } else if (known != null) {
       if (known.acknowledged == 0) {
@@ -87,8 +88,8 @@ final class SnapshotSender {
     if (transfers.size() >= MAX_TRANSFERS) {
       return; // the log asks again
     }
-    var source = new SnapshotSource(store.snapshot(), log, ranges, settings.messageBytes());
-    var outgoing = new Outgoing(transferIds.getAsLong(), source, applied, now);
+    var source = new SnapshotChunkReader(store.snapshot(), log, ranges, settings.messageBytes());
+    var outgoing = new OutgoingTransfer(transferIds.getAsLong(), source, applied, now);
     transfers.put(to, outgoing);
     thread.read(source::open, opened -> opened(to, outgoing, opened));
   }
@@ -97,34 +98,34 @@ final class SnapshotSender {
    * The index after which entries must be retained, because receivers need them after their
    * snapshots.
    */
-  long holds() {
-    long holds = Long.MAX_VALUE;
-    for (Outgoing outgoing : transfers.values()) {
-      holds = Math.min(holds, outgoing.holds);
+  long retainAfter() {
+    long retainAfter = Long.MAX_VALUE;
+    for (OutgoingTransfer outgoing : transfers.values()) {
+      retainAfter = Math.min(retainAfter, outgoing.retainAfter);
     }
-    return holds;
+    return retainAfter;
   }
 
   void onPull(MemberId from, GroupMessage.Pull pull, long now) {
-    Outgoing outgoing = transfers.get(from);
+    OutgoingTransfer outgoing = transfers.get(from);
     if (outgoing == null || outgoing.transfer != pull.transfer()) {
-      outlet.send(from, new GroupMessage.Close(pull.transfer()));
+      groupMemberEffects.send(from, new GroupMessage.Close(pull.transfer()));
       return;
     }
-    if (pull.next() < outgoing.acknowledged || pull.next() > outgoing.made) {
+    if (pull.next() < outgoing.acknowledged || pull.next() > outgoing.nextChunk) {
       return; // late, or never sent
     }
-    outgoing.heardAt = now;
+    outgoing.lastPullAt = now;
     outgoing.acknowledged = pull.next();
-    outgoing.kept.headMap(pull.next(), false).clear();
-    if (pull.again()) {
-      outgoing.kept.values().forEach(chunk -> outlet.send(from, chunk));
+    outgoing.unacknowledged.headMap(pull.next(), false).clear();
+    if (pull.retry()) {
+      outgoing.unacknowledged.values().forEach(chunk -> groupMemberEffects.send(from, chunk));
     }
-    make(from, outgoing);
+    sendNextChunk(from, outgoing);
   }
 
   void onClose(MemberId from, long transfer) {
-    Outgoing outgoing = transfers.get(from);
+    OutgoingTransfer outgoing = transfers.get(from);
     if (outgoing != null && outgoing.transfer == transfer) {
       transfers.remove(from);
       thread.close(outgoing.source);
@@ -132,10 +133,10 @@ final class SnapshotSender {
   }
 
   void onTick(long now) {
-    Iterator<Outgoing> all = transfers.values().iterator();
+    Iterator<OutgoingTransfer> all = transfers.values().iterator();
     while (all.hasNext()) {
-      Outgoing outgoing = all.next();
-      if (now - outgoing.heardAt > PATIENCE * settings.log().retryNanos()) {
+      OutgoingTransfer outgoing = all.next();
+      if (now - outgoing.lastPullAt > ABANDON_AFTER_RETRIES * settings.log().retryNanos()) {
         all.remove();
         thread.close(outgoing.source);
       }
@@ -148,7 +149,8 @@ final class SnapshotSender {
     transfers.clear();
   }
 
-  private void opened(MemberId to, Outgoing outgoing, Optional<SnapshotSource.Opened> opened) {
+  private void opened(
+      MemberId to, OutgoingTransfer outgoing, Optional<SnapshotChunkReader.SnapshotInfo> opened) {
     if (transfers.get(to) != outgoing) {
       return;
     }
@@ -156,25 +158,28 @@ final class SnapshotSender {
       onClose(to, outgoing.transfer);
       return;
     }
-    outgoing.opened = opened.get();
+    outgoing.snapshotInfo = opened.get();
     offer(to, outgoing);
   }
 
-  private void offer(MemberId to, Outgoing outgoing) {
-    SnapshotSource.Opened opened = outgoing.opened;
-    if (opened != null) {
-      outlet.send(
+  private void offer(MemberId to, OutgoingTransfer outgoing) {
+    SnapshotChunkReader.SnapshotInfo snapshotInfo = outgoing.snapshotInfo;
+    if (snapshotInfo != null) {
+      groupMemberEffects.send(
           to,
           new GroupMessage.Offer(
-              outgoing.transfer, opened.at().position(), opened.at().membership(), opened.bytes()));
+              outgoing.transfer,
+              snapshotInfo.at().position(),
+              snapshotInfo.at().membership(),
+              snapshotInfo.bytes()));
     }
   }
 
-  private void make(MemberId to, Outgoing outgoing) {
-    if (outgoing.opened == null
+  private void sendNextChunk(MemberId to, OutgoingTransfer outgoing) {
+    if (outgoing.snapshotInfo == null
         || outgoing.reading
         || outgoing.exhausted
-        || outgoing.made >= outgoing.acknowledged + WINDOW) {
+        || outgoing.nextChunk >= outgoing.acknowledged + WINDOW) {
       return;
     }
     outgoing.reading = true;
@@ -185,11 +190,11 @@ final class SnapshotSender {
           if (transfers.get(to) == outgoing && part.isPresent()) {
             var chunk =
                 new GroupMessage.Chunk(
-                    outgoing.transfer, outgoing.made, part.get().bytes(), part.get().last());
-            outgoing.kept.put(outgoing.made++, chunk);
+                    outgoing.transfer, outgoing.nextChunk, part.get().bytes(), part.get().last());
+            outgoing.unacknowledged.put(outgoing.nextChunk++, chunk);
             outgoing.exhausted = chunk.last();
-            outlet.send(to, chunk);
-            make(to, outgoing);
+            groupMemberEffects.send(to, chunk);
+            sendNextChunk(to, outgoing);
           }
         });
   }

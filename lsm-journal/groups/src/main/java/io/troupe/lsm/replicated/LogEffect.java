@@ -13,7 +13,8 @@ public sealed interface LogEffect {
   record PersistPromise(long ticket, long epoch) implements LogEffect {}
 
   /** Remove entries from an index on, then add these. */
-  record PersistEntries(long ticket, long cutFrom, List<LogEntry> entries) implements LogEffect {}
+  record PersistEntries(long ticket, long truncateFrom, List<LogEntry> entries)
+      implements LogEffect {}
 
   record Send(MemberId to, LogMessage message) implements LogEffect {}
 

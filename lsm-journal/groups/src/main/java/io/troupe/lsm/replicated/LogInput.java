@@ -6,26 +6,26 @@ public sealed interface LogInput {
   /** A message arrived. */
   record Received(MemberId from, LogMessage message) implements LogInput {}
 
-  /** Time has passed. Required at least every {@link LogSettings#retryNanos}. */
+  /** Time has passed. Required at least every {@link LogReplicationSettings#retryNanos}. */
   record Tick() implements LogInput {}
 
   /** This member holds the group's lease and should become master. */
   record LeaseGained() implements LogInput {}
 
-  /** This member no longer holds the lease. Also cancels a {@link Find}. */
+  /** This member no longer holds the lease. Also cancels a {@link SearchForMaster}. */
   record LeaseLost() implements LogInput {}
 
   /**
    * No member seems able to acquire the lease. This member should determine what is committed,
    * unless a master exists.
    */
-  record Find() implements LogInput {}
+  record SearchForMaster() implements LogInput {}
 
   /** Another member is sending a snapshot, which, like entries, shows that there is a master. */
-  record Fed(MemberId by) implements LogInput {}
+  record SnapshotActivity(MemberId by) implements LogInput {}
 
   /** Reports whether the store accepts writes that need space. */
-  record Room(boolean has) implements LogInput {}
+  record SpaceStatus(boolean hasSpace) implements LogInput {}
 
   /** A proposal, which only a serving master accepts. */
   record Propose(LogEntry.Content content) implements LogInput {}

@@ -45,9 +45,9 @@ public sealed interface LogMessage {
    * Acknowledges that the log is durable and matches the master's up to an index.
    *
    * @param committed the member's commit index
-   * @param room whether the member's store accepts writes that need space
+   * @param hasSpace whether the member's store accepts writes that need space
    */
-  record Appended(long epoch, long match, long committed, boolean room) implements LogMessage {}
+  record Appended(long epoch, long match, long committed, boolean hasSpace) implements LogMessage {}
 
   /**
    * Asks a member to catch up even if its store is nearly full, because nothing can be committed

@@ -49,7 +49,7 @@ public record Membership(int view, Set<MemberId> voters) {
    * Returns the next membership with the same voters, which rules out promoting a learner under
    * that number.
    */
-  public Membership again() {
+  public Membership withNextView() {
     return new Membership(view + 1, voters);
   }
 
@@ -59,7 +59,7 @@ public record Membership(int view, Set<MemberId> voters) {
   }
 
   /** Whether this membership directly follows the other and differs by at most one voter. */
-  boolean isNextTo(Membership other) {
+  boolean isSuccessorOf(Membership other) {
     var difference = new TreeSet<MemberId>(voters);
     difference.addAll(other.voters);
     difference.removeIf(member -> voters.contains(member) && other.voters.contains(member));

@@ -42,26 +42,26 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicatedLog {
 
-  private final LogState state;
-  private final Follower follower;
-  private @Nullable Recovery recovery;
-  private @Nullable Master master;
-  private @Nullable Search search;
+  private final ReplicatedLogState state;
+  private final LogFollower follower;
+  private @Nullable MasterCandidate masterCandidate;
+  private @Nullable LogMaster master;
+  private @Nullable PreVoteRound preVoteRound;
   private boolean leaseHeld;
-  private boolean finding;
+  private boolean searching;
 
   /** How often this member has gained the lease since the group last had a master. */
-  private int leases;
+  private int leasesSinceLastMaster;
 
   private long seenEpoch;
   private long recoverAt = Long.MIN_VALUE;
-  private long askAt = Long.MIN_VALUE;
+  private long nextProbeAt = Long.MIN_VALUE;
 
   /**
    * A lagging member passes the lease on, but once in this many times it catches up instead. The
    * up-to-date member may be unable to lead, for a reason unknown here.
    */
-  private static final int HAND_OVERS = 10;
+  private static final int MAX_HAND_OVERS = 10;
 
   /**
    * Creates a member from its persisted state.
@@ -70,9 +70,13 @@ public final class ReplicatedLog {
    * @param applied the last applied index, at least the log's base
    */
   public ReplicatedLog(
-      MemberId self, LogSettings settings, Outline outline, long promised, long applied) {
-    this.state = new LogState(self, settings, outline, promised, applied);
-    this.follower = new Follower(state);
+      MemberId self,
+      LogReplicationSettings settings,
+      LogSummary logSummary,
+      long promised,
+      long applied) {
+    this.state = new ReplicatedLogState(self, settings, logSummary, promised, applied);
+    this.follower = new LogFollower(state);
   }
 
   /** Whether this member may serve reads from its state while it holds the lease. */
@@ -86,33 +90,33 @@ public final class ReplicatedLog {
   }
 
   /** Whether the position is that of an entry or of the log's base. */
-  public boolean has(Position position) {
-    return state.outline.has(position);
+  public boolean contains(Position position) {
+    return state.logSummary.contains(position);
   }
 
   /** The position of an entry that its log has, or of its base. */
   public Position positionAt(long index) {
-    return new Position(state.outline.epochAt(index), index);
+    return new Position(state.logSummary.epochAt(index), index);
   }
 
   /** The membership in effect at an entry or at the log's base. */
   public Membership membershipAt(long index) {
-    return state.outline.membershipAt(index);
+    return state.logSummary.membershipAt(index);
   }
 
   /** The position before the first retained entry. */
   public Position base() {
-    return state.outline.base();
+    return state.logSummary.base();
   }
 
   /** The position of the last entry. */
   public Position last() {
-    return state.outline.last();
+    return state.logSummary.last();
   }
 
   /** The newest membership in the log, committed or not. */
   public Membership membership() {
-    return state.outline.membership();
+    return state.logSummary.membership();
   }
 
   /**
@@ -129,8 +133,8 @@ public final class ReplicatedLog {
   }
 
   /** Whether a message from a master arrived recently. */
-  public boolean hearsMaster() {
-    return follower.hearsMaster();
+  public boolean hasRecentMasterContact() {
+    return follower.hasRecentMasterContact();
   }
 
   /** Whether the master has recently reported that it cannot commit without this member. */
@@ -142,23 +146,23 @@ public final class ReplicatedLog {
    * Whether the disk has been unresponsive for so long that another member should be master if
    * possible.
    */
-  public boolean isStuck() {
-    return state.isStuck();
+  public boolean isDiskStalled() {
+    return state.isDiskStalled();
   }
 
   /** Whether a majority is believed to have space, assuming that this member has. */
-  public boolean othersHaveRoom() {
-    return master == null || master.hasRoom(true);
+  public boolean othersHaveSpace() {
+    return master == null || master.quorumHasSpace(true);
   }
 
   /** Whether a member with space is about to take over as master. */
-  public boolean handsOverForRoom() {
-    return master != null && master.handsOverForRoom();
+  public boolean isHandingOverForSpace() {
+    return master != null && master.isHandingOverForSpace();
   }
 
   /** Whether this member is becoming master and still determining what is committed. */
   public boolean isRecovering() {
-    return recovery != null;
+    return masterCandidate != null;
   }
 
   /** The higher of the local commit index and the one that the master last reported. */
@@ -175,8 +179,8 @@ public final class ReplicatedLog {
    * The index up to which a member's log matches; empty unless this member is master and replicates
    * to it.
    */
-  public Optional<Long> match(MemberId member) {
-    return master == null ? Optional.empty() : master.match(member);
+  public Optional<Long> matchIndex(MemberId member) {
+    return master == null ? Optional.empty() : master.matchIndex(member);
   }
 
   /** Whether a snapshot at the position is ahead of the commit index. */
@@ -197,21 +201,21 @@ public final class ReplicatedLog {
       case LogInput.Tick() -> tick(nowNanos);
       case LogInput.LeaseGained() -> {
         leaseHeld = true;
-        search = null;
-        leases++;
+        preVoteRound = null;
+        leasesSinceLastMaster++;
         recover(nowNanos);
       }
       case LogInput.LeaseLost() -> {
         leaseHeld = false;
-        finding = false;
+        searching = false;
         stepDown();
       }
-      case LogInput.Find() -> {
-        finding = true;
-        search(nowNanos);
+      case LogInput.SearchForMaster() -> {
+        searching = true;
+        startPreVote(nowNanos);
       }
-      case LogInput.Fed(MemberId by) -> follower.heard(by);
-      case LogInput.Room(boolean has) -> state.room(has);
+      case LogInput.SnapshotActivity(MemberId by) -> follower.recordContact(by);
+      case LogInput.SpaceStatus(boolean has) -> state.setHasSpace(has);
       case LogInput.Propose(LogEntry.Content content) -> {
         if (master == null) {
           state.effect(new LogEffect.Rejected(content, "not the master"));
@@ -244,7 +248,7 @@ public final class ReplicatedLog {
 
   @Override
   public String toString() {
-    String role = recovery != null ? "recovering" : master != null ? "master" : "following";
+    String role = masterCandidate != null ? "recovering" : master != null ? "master" : "following";
     return role
         + " in epoch "
         + state.promised()
@@ -270,22 +274,22 @@ public final class ReplicatedLog {
           throw new IllegalStateException("two masters of epoch " + append.epoch());
         } else {
           stepDown();
-          leases = 0;
+          leasesSinceLastMaster = 0;
           follower.onAppend(from, append);
         }
       }
       case LogMessage.AskMaster(long epoch) -> {
         if (master != null) {
-          master.answer(from);
-        } else if (recovery == null || !leaseHeld) {
+          master.announceTo(from);
+        } else if (masterCandidate == null || !leaseHeld) {
           follower.onAskMaster(from, epoch);
         }
       }
       case LogMessage.NoMaster answer -> {
-        if (search != null) {
+        if (preVoteRound != null) {
           seenEpoch = Math.max(seenEpoch, answer.promised());
-          search.onNoMaster(from, answer);
-          findIfInVain(now);
+          preVoteRound.onNoMaster(from, answer);
+          recoverIfPreVoteWon(now);
         }
       }
       case LogMessage.Needed needed -> follower.onNeeded(needed.epoch());
@@ -298,20 +302,20 @@ public final class ReplicatedLog {
         }
       }
       case LogMessage.Promised promised -> {
-        if (recovery != null && promised.epoch() == recovery.epoch()) {
-          recovery.onPromised(from, promised);
+        if (masterCandidate != null && promised.epoch() == masterCandidate.epoch()) {
+          masterCandidate.onPromised(from, promised);
           proceed(now);
         }
       }
       case LogMessage.Fetched fetched -> {
-        if (recovery != null && fetched.epoch() == recovery.epoch()) {
-          recovery.onFetched(from, fetched);
+        if (masterCandidate != null && fetched.epoch() == masterCandidate.epoch()) {
+          masterCandidate.onFetched(from, fetched);
           proceed(now);
         }
       }
       case LogMessage.Mismatch mismatch -> {
-        if (recovery != null && mismatch.epoch() == recovery.epoch()) {
-          recovery.onMismatch(from, mismatch.tryAfter(), now);
+        if (masterCandidate != null && mismatch.epoch() == masterCandidate.epoch()) {
+          masterCandidate.onMismatch(from, mismatch.tryAfter(), now);
         } else if (master != null && mismatch.epoch() == master.epoch()) {
           master.onMismatch(from, mismatch.tryAfter(), now);
         }
@@ -325,28 +329,28 @@ public final class ReplicatedLog {
   }
 
   private void tick(long now) {
-    if (recovery != null) {
-      recovery.onTick(now);
+    if (masterCandidate != null) {
+      masterCandidate.onTick(now);
       proceed(now);
     } else if (master != null) {
       master.onTick(now);
     } else if (leaseHeld && now >= recoverAt) {
       recover(now);
-    } else if (search != null) {
-      search.onTick(now);
-    } else if (finding && now >= recoverAt) {
-      search(now);
-    } else if (follower.master() == null && now >= askAt) {
-      askAt = now + state.settings.patienceNanos() / 2;
-      askWhoLeads();
+    } else if (preVoteRound != null) {
+      preVoteRound.onTick(now);
+    } else if (searching && now >= recoverAt) {
+      startPreVote(now);
+    } else if (follower.master() == null && now >= nextProbeAt) {
+      nextProbeAt = now + state.settings.timeoutNanos() / 2;
+      probeForMaster();
     }
   }
 
   private void persisted(long ticket, long now) {
     state.persisted(ticket);
     follower.onPersisted(ticket);
-    if (recovery != null) {
-      recovery.onPersisted(ticket);
+    if (masterCandidate != null) {
+      masterCandidate.onPersisted(ticket);
       proceed(now);
     } else if (master != null) {
       master.onPersisted();
@@ -360,16 +364,16 @@ public final class ReplicatedLog {
     }
     state.installed(position, membership);
     follower.onInstalled();
-    if (recovery != null) {
-      recovery.onInstalled();
+    if (masterCandidate != null) {
+      masterCandidate.onInstalled();
       proceed(now);
     }
   }
 
   private void recover(long now) {
-    if (master == null && recovery == null) {
-      boolean copies = leaseHeld && leases % HAND_OVERS == 0;
-      recovery = new Recovery(state, nextEpoch(), leaseHeld, copies, now);
+    if (master == null && masterCandidate == null) {
+      boolean catchUpAnyway = leaseHeld && leasesSinceLastMaster % MAX_HAND_OVERS == 0;
+      masterCandidate = new MasterCandidate(state, nextEpoch(), leaseHeld, catchUpAnyway, now);
     }
   }
 
@@ -377,7 +381,7 @@ public final class ReplicatedLog {
    * Asks the voters for the master. An idle master is silent, so a restarted member would not learn
    * what it missed.
    */
-  private void askWhoLeads() {
+  private void probeForMaster() {
     for (MemberId voter : membership().voters()) {
       if (!voter.equals(state.self)) {
         state.send(voter, new LogMessage.AskMaster(state.promised()));
@@ -389,29 +393,29 @@ public final class ReplicatedLog {
     return Math.max(state.promised(), seenEpoch) + 1;
   }
 
-  private void search(long now) {
-    if (master == null && recovery == null && !follower.hearsMaster()) {
-      search = new Search(state, nextEpoch(), now);
-      findIfInVain(now);
+  private void startPreVote(long now) {
+    if (master == null && masterCandidate == null && !follower.hasRecentMasterContact()) {
+      preVoteRound = new PreVoteRound(state, nextEpoch(), now);
+      recoverIfPreVoteWon(now);
     }
   }
 
-  private void findIfInVain(long now) {
-    if (search != null && search.isInVain()) {
-      search = null;
+  private void recoverIfPreVoteWon(long now) {
+    if (preVoteRound != null && preVoteRound.hasMajority()) {
+      preVoteRound = null;
       recover(now);
     }
   }
 
   private void proceed(long now) {
-    Recovery current = recovery;
+    MasterCandidate current = masterCandidate;
     if (current == null || !current.isComplete(now)) {
       return;
     }
-    recovery = null;
+    masterCandidate = null;
     if (membership().voters().contains(state.self)) {
-      leases = 0;
-      master = new Master(state, current.epoch(), now);
+      leasesSinceLastMaster = 0;
+      master = new LogMaster(state, current.epoch(), now);
     } else {
       recoverAt = now + state.settings.retryNanos();
       state.effect(new LogEffect.ReleaseLease(Optional.empty()));
@@ -419,9 +423,9 @@ public final class ReplicatedLog {
   }
 
   private void stepDown() {
-    search = null;
-    recovery = null;
-    Master current = master;
+    preVoteRound = null;
+    masterCandidate = null;
+    LogMaster current = master;
     master = null;
     if (current != null && current.isServing()) {
       state.effect(new LogEffect.StopServing(current.epoch()));
@@ -430,8 +434,8 @@ public final class ReplicatedLog {
 
   /** The epoch in which this member is candidate or master; 0 for a follower. */
   private long epoch() {
-    if (recovery != null) {
-      return recovery.epoch();
+    if (masterCandidate != null) {
+      return masterCandidate.epoch();
     }
     return master != null ? master.epoch() : 0;
   }

@@ -3,11 +3,11 @@ package io.troupe.lsm.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.Durability;
-import io.troupe.lsm.SimStore;
+import io.troupe.lsm.SimLsmStore;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.disk.SimDisk;
+import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.replicated.LogEntry;
 import io.troupe.lsm.replicated.MemberId;
 import java.io.IOException;
@@ -19,11 +19,11 @@ final class ForcedRecoveryTest {
   private static final byte[] AMENDED = {0x20, 100};
 
   /** A follower with entries that it does not know to be committed. */
-  private static SimDisk follower(long seed) throws IOException {
-    var disk = new SimDisk(seed, 1L << 30);
-    try (SimStore store = SimStore.open(disk)) {
-      GroupStart.create(store, OneMember.GROUP, OneMember.ALL);
-      var log = new LogStore(store, OneMember.GROUP);
+  private static SimLsmDisk follower(long seed) throws IOException {
+    var disk = new SimLsmDisk(seed, 1L << 30);
+    try (SimLsmStore store = SimLsmStore.open(disk)) {
+      GroupMemberStorage.create(store, GroupMemberFixture.GROUP, GroupMemberFixture.ALL);
+      var log = new GroupLogStore(store, GroupMemberFixture.GROUP);
       var batch = new WriteBatch();
       log.promise(batch, 7);
       for (int i = 1; i <= ENTRIES; i++) {
@@ -31,17 +31,20 @@ final class ForcedRecoveryTest {
             new WriteBatch().put(store.index("a"), new byte[] {0x20, (byte) i}, new byte[50]);
         log.put(
             batch,
-            new LogEntry(3, i, new LogEntry.Batch(PortableBatch.encode(change, SimState.RANGES))));
+            new LogEntry(
+                3,
+                i,
+                new LogEntry.Batch(PortableBatchCodec.encode(change, GroupSimWorkload.RANGES))));
       }
       store.commitAndWait(batch, Durability.SYNC);
-      store.settle();
+      store.runBackgroundWork();
     }
     return disk.afterPowerLoss();
   }
 
-  private static void recover(SimStore store) {
+  private static void recover(SimLsmStore store) {
     ForcedRecovery.continueAlone(
-        GroupStart.load(store, OneMember.SETTINGS),
+        GroupMemberStorage.load(store, GroupMemberFixture.SETTINGS),
         SUCCESSOR,
         batch -> batch.put(store.index("a"), AMENDED, new byte[1]));
   }
@@ -51,8 +54,8 @@ final class ForcedRecoveryTest {
     int repeated = 0;
     boolean finished = false;
     for (int within = 0; !finished; within++) {
-      SimDisk disk = follower(within);
-      SimStore dying = SimStore.open(disk);
+      SimLsmDisk disk = follower(within);
+      SimLsmStore dying = SimLsmStore.open(disk);
       disk.losePowerAt(disk.operations() + within);
       try {
         recover(dying);
@@ -61,23 +64,24 @@ final class ForcedRecoveryTest {
         assertThat(disk.isDead()).isTrue();
       }
 
-      try (SimStore store = SimStore.open(disk.afterPowerLoss())) {
-        if (ForcedRecovery.membership(GroupStart.load(store, OneMember.SETTINGS))
-            .equals(OneMember.ALL)) {
+      try (SimLsmStore store = SimLsmStore.open(disk.afterPowerLoss())) {
+        if (ForcedRecovery.membership(GroupMemberStorage.load(store, GroupMemberFixture.SETTINGS))
+            .equals(GroupMemberFixture.ALL)) {
           assertThat(finished).isFalse();
-          assertThat(GroupStart.member(store, OneMember.GROUP)).isEmpty();
+          assertThat(GroupMemberStorage.member(store, GroupMemberFixture.GROUP)).isEmpty();
           repeated++;
           recover(store);
         }
 
-        Loaded loaded = GroupStart.load(store, OneMember.SETTINGS).loaded();
+        LoadedLogState loaded =
+            GroupMemberStorage.load(store, GroupMemberFixture.SETTINGS).loaded();
         assertThat(loaded.applied().membership().voters()).containsExactly(SUCCESSOR);
-        assertThat(GroupStart.member(store, OneMember.GROUP)).contains(SUCCESSOR);
-        assertThat(loaded.outline().last()).isEqualTo(loaded.outline().base());
-        assertThat(loaded.outline().lastIndex()).isGreaterThan(1_000_000_000L);
+        assertThat(GroupMemberStorage.member(store, GroupMemberFixture.GROUP)).contains(SUCCESSOR);
+        assertThat(loaded.logSummary().last()).isEqualTo(loaded.logSummary().base());
+        assertThat(loaded.logSummary().lastIndex()).isGreaterThan(1_000_000_000L);
         assertThat(loaded.promised()).isGreaterThan(1_000_000L);
         try (Snapshot now = store.snapshot()) {
-          assertThat(SimState.inside(now, store::index)).hasSize(ENTRIES + 1);
+          assertThat(GroupSimWorkload.inside(now, store::index)).hasSize(ENTRIES + 1);
         }
       }
     }

@@ -44,7 +44,7 @@ class GroupMemberTest {
   private Index files;
   private GroupMember member;
 
-  private final class News implements Outlet {
+  private final class RecordingEffects implements GroupMemberEffects {
     @Override
     public void send(MemberId to, GroupMessage message) {}
 
@@ -70,15 +70,15 @@ class GroupMemberTest {
     store = Store.open(directory, StoreOptions.small());
     files = store.index("files");
     GroupStore groups = GroupStore.of(store);
-    GroupStart.create(groups, GROUP, Membership.of(SELF));
+    GroupMemberStorage.create(groups, GROUP, Membership.of(SELF));
     member =
         new GroupMember(
-            GroupStart.load(groups, GroupSettings.of(GROUP, SELF, RANGES)),
+            GroupMemberStorage.load(groups, GroupSettings.of(GROUP, SELF, RANGES)),
             self,
             reader,
             System::nanoTime,
             System::nanoTime,
-            new News());
+            new RecordingEffects());
   }
 
   @AfterEach
@@ -119,7 +119,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void whoProposedReadsItWhenItIsDone() {
+  void proposerReadsItsOwnWrite() {
     byte[] key = {7, 1};
     assertThat(kind(propose(new WriteBatch().put(files, key, new byte[] {1}))))
         .isEqualTo(ProposalException.Kind.NOT_MASTER);
@@ -136,7 +136,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void whatCannotBeSentInOneMessageIsRefused() {
+  void oversizedProposalIsRefused() {
     serve();
     byte[] key = {7, 1};
 
@@ -183,7 +183,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void aStoreThatIsGoneEndsTheMember() {
+  void closedStoreStopsTheMember() {
     serve();
     store.close();
 

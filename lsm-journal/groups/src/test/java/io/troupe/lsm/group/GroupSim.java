@@ -1,7 +1,7 @@
 package io.troupe.lsm.group;
 
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.LogSettings;
+import io.troupe.lsm.replicated.LogReplicationSettings;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.lsm.replicated.Membership;
 import io.troupe.lsm.replicated.Position;
@@ -24,20 +24,20 @@ import org.jspecify.annotations.Nullable;
  * snapshots. Fault phases alternate with quiet ones, so that data gets committed that could be
  * lost.
  */
-final class GroupSim implements SimNode.World {
+final class GroupSim implements GroupSimNode.Environment {
 
   private static final int MAX_MESSAGES = 80;
-  private static final int PATIENCE = 30_000;
+  private static final int MAX_CONVERGENCE_STEPS = 30_000;
 
   /** In steps; ten steps are one retry interval. */
-  private static final int SOON = 3_000;
+  private static final int MAX_FAILOVER_STEPS = 3_000;
 
   private record Envelope(MemberId from, MemberId to, GroupMessage message) {}
 
   private final Random random;
-  private final SimTruth truth = new SimTruth();
-  private final List<SimNode> nodes = new ArrayList<>();
-  private final Map<MemberId, SimNode> byId = new HashMap<>();
+  private final ReferenceLogModel model = new ReferenceLogModel();
+  private final List<GroupSimNode> nodes = new ArrayList<>();
+  private final Map<MemberId, GroupSimNode> byId = new HashMap<>();
   private final List<Envelope> network = new ArrayList<>();
   private final Set<MemberId> cutOff = new HashSet<>();
 
@@ -47,13 +47,13 @@ final class GroupSim implements SimNode.World {
   private @Nullable MemberId successor;
   private final int crashes;
   private final int leases;
-  private boolean stormy;
+  private boolean faultPhase;
   private boolean healed;
 
   /** Whether a batch that needs no space was committed. */
   private boolean freed;
 
-  private int weatherSteps;
+  private int phaseSteps;
   private long now;
   private long transfers;
   private int proposed;
@@ -71,15 +71,24 @@ final class GroupSim implements SimNode.World {
       ids.add(new MemberId("m" + i));
     }
     var first = new Membership(Set.copyOf(ids.subList(0, 1 + random.nextInt(Math.min(all, 4)))));
-    var log = new LogSettings(100, 1 + random.nextInt(6));
-    var limits = new LogLimits(1 + random.nextInt(10), 200 + random.nextInt(2000));
+    var log = new LogReplicationSettings(100, 1 + random.nextInt(6));
+    var limits = new LogRetentionLimits(1 + random.nextInt(10), 200 + random.nextInt(2000));
     int cache = random.nextInt(600);
     int message = 50 + random.nextInt(400);
     for (MemberId id : ids) {
       var settings =
           new GroupSettings(
-              SimNode.GROUP, id, SimState.RANGES, log, limits, 8, 4000, cache, 3000, message);
-      var node = new SimNode(id, settings, first, this, truth, random);
+              GroupSimNode.GROUP,
+              id,
+              GroupSimWorkload.RANGES,
+              log,
+              limits,
+              8,
+              4000,
+              cache,
+              3000,
+              message);
+      var node = new GroupSimNode(id, settings, first, this, model, random);
       nodes.add(node);
       byId.put(id, node);
       node.create();
@@ -87,8 +96,8 @@ final class GroupSim implements SimNode.World {
     }
   }
 
-  SimTruth truth() {
-    return truth;
+  ReferenceLogModel model() {
+    return model;
   }
 
   int installations() {
@@ -125,7 +134,7 @@ final class GroupSim implements SimNode.World {
 
   /** Often schedules a power failure at a random disk operation of the installation. */
   @Override
-  public void installing(SimNode node) {
+  public void installing(GroupSimNode node) {
     if (!healed && random.nextInt(3) == 0) {
       node.disk().losePowerAt(node.disk().operations() + random.nextInt(12));
     }
@@ -148,7 +157,7 @@ final class GroupSim implements SimNode.World {
     }
   }
 
-  private SimNode any() {
+  private GroupSimNode randomNode() {
     return nodes.get(random.nextInt(nodes.size()));
   }
 
@@ -158,14 +167,14 @@ final class GroupSim implements SimNode.World {
 
   private void step() throws IOException {
     now += random.nextInt(20);
-    if (--weatherSteps <= 0) {
-      changeWeather();
+    if (--phaseSteps <= 0) {
+      changePhase();
     }
     fault();
-    for (SimNode node : nodes) {
+    for (GroupSimNode node : nodes) {
       if (node.isUp() && node.disk().isDead()) {
         node.crash();
-      } else if (!node.isUp() && chance(stormy ? 20 : 100)) {
+      } else if (!node.isUp() && chance(faultPhase ? 20 : 100)) {
         start(node);
       }
     }
@@ -177,7 +186,7 @@ final class GroupSim implements SimNode.World {
       }
       return;
     }
-    SimNode node = any();
+    GroupSimNode node = randomNode();
     if (!node.isUp()) {
       return;
     }
@@ -189,7 +198,7 @@ final class GroupSim implements SimNode.World {
       node.member().tick();
     } else if (dice < 97) {
       for (int left = 1 + random.nextInt(4); left > 0; left--) {
-        nodes.stream().filter(SimNode::isUp).forEach(this::propose);
+        nodes.stream().filter(GroupSimNode::isUp).forEach(this::propose);
       }
     } else if (random.nextInt(3) == 0) {
       node.check(); // reads the whole state
@@ -197,7 +206,7 @@ final class GroupSim implements SimNode.World {
   }
 
   /** Completes disk writes, or runs a queued task or read. */
-  private void work(SimNode node) {
+  private void work(GroupSimNode node) {
     int dice = random.nextInt(10);
     if (dice < 4) {
       runTask(node);
@@ -209,76 +218,76 @@ final class GroupSim implements SimNode.World {
   }
 
   /** Starts a quiet or a fault phase, often with an isolated member. */
-  private void changeWeather() {
-    weatherSteps = 30 + random.nextInt(120);
-    stormy = random.nextInt(3) == 0;
+  private void changePhase() {
+    phaseSteps = 30 + random.nextInt(120);
+    faultPhase = random.nextInt(3) == 0;
     cutOff.clear();
     for (int left = random.nextInt(3); left > 0; left--) {
-      SimNode node = any();
-      if (stormy || !node.leaseHeld) {
+      GroupSimNode node = randomNode();
+      if (faultPhase || !node.leaseHeld) {
         cutOff.add(node.id);
       }
     }
-    for (SimNode node : nodes) {
+    for (GroupSimNode node : nodes) {
       if (node.isUp()) {
-        node.store().full(stormy && random.nextInt(6) == 0);
-        node.store().busy(stormy && random.nextInt(10) == 0);
+        node.store().full(faultPhase && random.nextInt(6) == 0);
+        node.store().busy(faultPhase && random.nextInt(10) == 0);
       }
     }
   }
 
   private void fault() throws IOException {
-    SimNode node = any();
-    if (!network.isEmpty() && chance(stormy ? 60 : 5)) {
+    GroupSimNode node = randomNode();
+    if (!network.isEmpty() && chance(faultPhase ? 60 : 5)) {
       network.remove(random.nextInt(network.size())); // lost
     }
     if (!node.isUp()) {
       return;
     }
-    if (chance(stormy ? crashes : crashes / 6)) {
+    if (chance(faultPhase ? crashes : crashes / 6)) {
       node.crash();
-    } else if (chance(stormy ? 10 : 2)) {
+    } else if (chance(faultPhase ? 10 : 2)) {
       node.disk().losePowerAt(node.disk().operations() + random.nextInt(30));
-    } else if (chance(stormy ? leases : leases / 10)) {
+    } else if (chance(faultPhase ? leases : leases / 10)) {
       lease(node, !node.leaseHeld);
     } else if (chance(10)) {
       changeMembership(node);
     } else if (chance(5)) {
-      node.store().settle();
+      node.store().runBackgroundWork();
     }
   }
 
   /** Grants the lease if no member holds it. A fault phase may leave several holders or none. */
   private void giveLease() {
-    if (chance(stormy ? 20 : 150) && nodes.stream().noneMatch(node -> node.leaseHeld)) {
-      SimNode node = any();
+    if (chance(faultPhase ? 20 : 150) && nodes.stream().noneMatch(node -> node.leaseHeld)) {
+      GroupSimNode node = randomNode();
       if (node.isUp()) {
         lease(node, true);
       }
     }
   }
 
-  private void start(SimNode node) throws IOException {
-    if (random.nextInt(stormy ? 3 : 8) == 0) {
+  private void start(GroupSimNode node) throws IOException {
+    if (random.nextInt(faultPhase ? 3 : 8) == 0) {
       node.disk().losePowerAt(random.nextInt(80));
     }
     node.start();
   }
 
-  private static void runTask(SimNode node) {
+  private static void runTask(GroupSimNode node) {
     Runnable task = node.tasks.poll();
     if (task != null) {
       task.run();
     }
   }
 
-  private void runRead(SimNode node) {
+  private void runRead(GroupSimNode node) {
     if (!node.reads.isEmpty()) {
       node.reads.remove(random.nextInt(node.reads.size())).run();
     }
   }
 
-  private static void lease(SimNode node, boolean gained) {
+  private static void lease(GroupSimNode node, boolean gained) {
     node.leaseHeld = gained;
     if (gained) {
       node.member().leaseGained();
@@ -287,15 +296,15 @@ final class GroupSim implements SimNode.World {
     }
   }
 
-  private void propose(SimNode node) {
+  private void propose(GroupSimNode node) {
     if (!node.member().isServing()) {
       return;
     }
-    propose(node, SimState.change(random, ++proposed, node.store()::index));
+    propose(node, GroupSimWorkload.change(random, ++proposed, node.store()::index));
   }
 
-  private void propose(SimNode node, WriteBatch batch) {
-    byte[] bytes = PortableBatch.encode(batch, SimState.RANGES);
+  private void propose(GroupSimNode node, WriteBatch batch) {
+    byte[] bytes = PortableBatchCodec.encode(batch, GroupSimWorkload.RANGES);
     var unused =
         node.member()
             .propose(batch)
@@ -312,9 +321,9 @@ final class GroupSim implements SimNode.World {
    * Checks an acknowledgement. Failures are saved, because the future's callback would swallow
    * them.
    */
-  private void acknowledged(SimNode node, long index, byte[] bytes) {
+  private void acknowledged(GroupSimNode node, long index, byte[] bytes) {
     try {
-      truth.acknowledged(index, bytes);
+      model.acknowledged(index, bytes);
       if (node.member().applied() < index) {
         throw new AssertionError(index + " is acknowledged, but not applied");
       }
@@ -323,18 +332,18 @@ final class GroupSim implements SimNode.World {
     }
   }
 
-  private void changeMembership(SimNode node) {
+  private void changeMembership(GroupSimNode node) {
     if (!node.member().isServing()) {
       return;
     }
-    MemberId other = any().id;
+    MemberId other = randomNode().id;
     Membership now = node.member().membership();
     if (now.voters().contains(other)) {
       if (now.voters().size() > 1) {
         var unused = node.member().changeMembership(now.without(other));
       }
     } else if (random.nextBoolean()) {
-      node.member().learner(other, true);
+      node.member().setLearner(other, true);
     } else {
       var unused = node.member().changeMembership(now.with(other));
     }
@@ -352,7 +361,7 @@ final class GroupSim implements SimNode.World {
     if (random.nextInt(20) == 0) {
       network.add(envelope); // twice
     }
-    SimNode to = Objects.requireNonNull(byId.get(envelope.to()));
+    GroupSimNode to = Objects.requireNonNull(byId.get(envelope.to()));
     if (to.isUp() && !cutOff.contains(envelope.to()) && !cutOff.contains(envelope.from())) {
       to.member().received(envelope.from(), envelope.message());
     }
@@ -365,55 +374,55 @@ final class GroupSim implements SimNode.World {
    */
   void checkMajority() throws IOException {
     healNodes();
-    if (!chooseAway()) {
+    if (!chooseFaultyMinority()) {
       return;
     }
     nodes.forEach(node -> node.store().full(random.nextInt(3) == 0));
-    for (int i = 0; i < SOON && !isServedByMajority(); i++) {
+    for (int i = 0; i < MAX_FAILOVER_STEPS && !isServedByMajority(); i++) {
       majorityStep();
     }
     if (!isServedByMajority()) {
-      throw new AssertionError("nobody serves" + whoIsAway());
+      throw new AssertionError("nobody serves" + describeFaults());
     }
     freed = false;
-    for (int i = 0; i < SOON && !freed; i++) {
+    for (int i = 0; i < MAX_FAILOVER_STEPS && !freed; i++) {
       if (i % 100 == 0) {
         nodes.stream().filter(this::serves).forEach(this::free);
       }
       majorityStep();
     }
     if (!freed) {
-      throw new AssertionError("nothing can be deleted" + whoIsAway());
+      throw new AssertionError("nothing can be deleted" + describeFaults());
     }
   }
 
-  private String whoIsAway() {
+  private String describeFaults() {
     return " while " + cutOff + " are away, " + hanging + " hang: " + describe();
   }
 
   private void majorityStep() {
     if (nodes.stream().noneMatch(node -> node.leaseHeld)) {
-      SimNode next = any();
+      GroupSimNode next = randomNode();
       next = successor == null ? next : Objects.requireNonNull(byId.get(successor));
       successor = null;
       lease(next, !cutOff.contains(next.id));
     }
     network.removeIf(e -> e.message() instanceof GroupMessage.Chunk);
-    calmStep();
+    faultFreeStep();
     // a hung disk goes unnoticed without writes
     hanging.forEach(id -> propose(Objects.requireNonNull(byId.get(id))));
   }
 
   /** Proposes a reclaiming batch, which any available majority must accept. */
-  private void free(SimNode node) {
-    propose(node, SimState.change(random, ++proposed, node.store()::index).reclaiming());
+  private void free(GroupSimNode node) {
+    propose(node, GroupSimWorkload.change(random, ++proposed, node.store()::index).reclaiming());
   }
 
   private boolean isServedByMajority() {
     return nodes.stream().anyMatch(this::serves);
   }
 
-  private boolean serves(SimNode node) {
+  private boolean serves(GroupSimNode node) {
     return !cutOff.contains(node.id)
         && !hanging.contains(node.id)
         && node.leaseHeld
@@ -423,21 +432,22 @@ final class GroupSim implements SimNode.World {
   /**
    * Chooses the faulty members. Returns false if those that need no snapshot are not a majority.
    */
-  private boolean chooseAway() {
+  private boolean chooseFaultyMinority() {
     Set<Membership> memberships = new HashSet<>();
     nodes.forEach(n -> memberships.add(n.member().membership()));
     nodes.forEach(n -> memberships.add(n.member().committedMembership()));
     // No member trims its log beyond its commit index.
-    Position cut = nodes.stream().map(SimNode::committed).max(Position::compareTo).orElseThrow();
-    Set<MemberId> there = new HashSet<>();
-    nodes.stream().filter(n -> n.has(cut)).forEach(n -> there.add(n.id));
-    if (!memberships.stream().allMatch(m -> m.majority(there::contains))) {
+    Position cut =
+        nodes.stream().map(GroupSimNode::committed).max(Position::compareTo).orElseThrow();
+    Set<MemberId> available = new HashSet<>();
+    nodes.stream().filter(n -> n.has(cut)).forEach(n -> available.add(n.id));
+    if (!memberships.stream().allMatch(m -> m.majority(available::contains))) {
       return false;
     }
-    for (SimNode node : nodes) {
-      boolean needed = there.remove(node.id);
-      if (!memberships.stream().allMatch(m -> m.majority(there::contains))) {
-        there.add(node.id);
+    for (GroupSimNode node : nodes) {
+      boolean needed = available.remove(node.id);
+      if (!memberships.stream().allMatch(m -> m.majority(available::contains))) {
+        available.add(node.id);
       } else if (random.nextBoolean()) {
         cutOff.add(node.id);
         lease(node, false);
@@ -451,21 +461,23 @@ final class GroupSim implements SimNode.World {
   /** Ends all faults, and checks that a voter soon serves and all voters converge. */
   void healAndCheck() throws IOException {
     healNodes();
-    SimNode leader = leader();
-    long before = truth.size();
-    for (int i = 0; i < PATIENCE && (truth.size() == before || !isEqual(leader)); i++) {
-      if (truth.size() == before && i % SOON == 0) {
+    GroupSimNode leader = leader();
+    long before = model.size();
+    for (int i = 0;
+        i < MAX_CONVERGENCE_STEPS && (model.size() == before || !hasConverged(leader));
+        i++) {
+      if (model.size() == before && i % MAX_FAILOVER_STEPS == 0) {
         propose(leader); // refused while the master believes that the others are full
       }
-      calmStep();
+      faultFreeStep();
     }
-    if (truth.size() == before || !isEqual(leader)) {
+    if (model.size() == before || !hasConverged(leader)) {
       throw new AssertionError("not equal after the faults ended: " + describe());
     }
     if (broken != null) {
       throw broken;
     }
-    for (SimNode node : nodes) {
+    for (GroupSimNode node : nodes) {
       node.check();
     }
   }
@@ -474,7 +486,7 @@ final class GroupSim implements SimNode.World {
     healed = true;
     cutOff.clear();
     hanging.clear();
-    for (SimNode node : nodes) {
+    for (GroupSimNode node : nodes) {
       node.disk().losePowerAt(Long.MAX_VALUE);
       if (node.isUp() && node.disk().isDead()) {
         node.crash();
@@ -490,13 +502,13 @@ final class GroupSim implements SimNode.World {
     }
   }
 
-  private SimNode leader() {
-    for (int i = 0; i < PATIENCE; i++) {
+  private GroupSimNode leader() {
+    for (int i = 0; i < MAX_CONVERGENCE_STEPS; i++) {
       if (nodes.stream().noneMatch(node -> node.leaseHeld)) {
-        lease(any(), true); // a non-voter releases it
+        lease(randomNode(), true); // a non-voter releases it
       }
-      calmStep();
-      for (SimNode node : nodes) {
+      faultFreeStep();
+      for (GroupSimNode node : nodes) {
         if (node.leaseHeld && node.member().isServing()) {
           return node;
         }
@@ -505,17 +517,17 @@ final class GroupSim implements SimNode.World {
     throw new AssertionError("nobody serves after the faults ended: " + describe());
   }
 
-  private boolean isEqual(SimNode leader) {
+  private boolean hasConverged(GroupSimNode leader) {
     for (MemberId voter : leader.member().membership().voters()) {
-      SimNode node = Objects.requireNonNull(byId.get(voter));
-      if (node.member().applied() < truth.size() || node.store().hasQueued()) {
+      GroupSimNode node = Objects.requireNonNull(byId.get(voter));
+      if (node.member().applied() < model.size() || node.store().hasQueued()) {
         return false;
       }
     }
-    return leader.member().applied() == truth.size();
+    return leader.member().applied() == model.size();
   }
 
-  private void calmStep() {
+  private void faultFreeStep() {
     now += 10;
     if (!network.isEmpty()) {
       Envelope envelope = network.removeFirst();
@@ -525,7 +537,7 @@ final class GroupSim implements SimNode.World {
             .received(envelope.from(), envelope.message());
       }
     }
-    for (SimNode node : nodes) {
+    for (GroupSimNode node : nodes) {
       if (!hanging.contains(node.id)) {
         node.store().write(10);
       }
@@ -541,7 +553,7 @@ final class GroupSim implements SimNode.World {
 
   private String describe() {
     var text = new StringBuilder();
-    for (SimNode node : nodes) {
+    for (GroupSimNode node : nodes) {
       text.append(node.isUp() ? node.member().toString() : node.id + " is down");
       text.append(node.leaseHeld ? " with the lease; " : "; ");
     }

@@ -5,22 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.troupe.lsm.Store;
-import io.troupe.testkit.Loggers;
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.LogbackLoggers;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Many seeds of {@link GroupSim}: {@link Seeds} says how to replay one, or run more of them. */
+/**
+ * Many seeds of {@link GroupSim}: {@link SeededSimulationRunner} says how to replay one, or run
+ * more of them.
+ */
 final class GroupSimTest {
 
   private static final int STEPS = 800;
   private static final long SEEDS = 500;
 
   /** Silenced, because the store logs a disk failure at each power loss. */
-  private static final Logger LOG = Loggers.of(Store.class);
+  private static final Logger LOG = LogbackLoggers.of(Store.class);
 
   private final LongAdder seeds = new LongAdder();
   private final LongAdder applied = new LongAdder();
@@ -30,12 +33,12 @@ final class GroupSimTest {
   private final LongAdder finished = new LongAdder();
 
   @BeforeAll
-  static void quiet() {
+  static void disableLogging() {
     LOG.setLevel(Level.OFF);
   }
 
   @AfterAll
-  static void loud() {
+  static void restoreLogging() {
     LOG.setLevel(null);
   }
 
@@ -45,16 +48,16 @@ final class GroupSimTest {
     sim.checkMajority();
     sim.healAndCheck();
     seeds.increment();
-    applied.add(sim.truth().size());
-    acknowledged.add(sim.truth().acknowledged());
-    served.add(sim.truth().served());
+    applied.add(sim.model().size());
+    acknowledged.add(sim.model().acknowledged());
+    served.add(sim.model().served());
     installed.add(sim.installations());
     finished.add(sim.finishedAtStart());
   }
 
   @Test
-  void whatIsAcknowledgedIsInEveryStateWhateverHappens() {
-    Seeds.each(SEEDS, this::run);
+  void acknowledgedWritesSurviveAllFaults() {
+    SeededSimulationRunner.each(SEEDS, this::run);
     System.out.printf(
         "%s seeds: %s applied, %s acknowledged, %s served, %s installed (%s at a start)%n",
         seeds, applied, acknowledged, served, installed, finished);

@@ -1,7 +1,7 @@
 package io.troupe.lsm.group;
 
-import static io.troupe.lsm.group.OneMember.A;
-import static io.troupe.lsm.group.OneMember.C;
+import static io.troupe.lsm.group.GroupMemberFixture.A;
+import static io.troupe.lsm.group.GroupMemberFixture.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.WriteBatch;
@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Test;
 /** Tests that a group with nearly full disks still commits batches that free space. */
 class NearlyFullDiskTest {
 
-  private OneMember member;
+  private GroupMemberFixture member;
 
   @BeforeEach
   void start() throws IOException {
-    member = new OneMember();
+    member = new GroupMemberFixture();
   }
 
   private void serve() {
@@ -50,7 +50,8 @@ class NearlyFullDiskTest {
   }
 
   private static LogEntry entry(long index, WriteBatch batch) {
-    return new LogEntry(1, index, new LogEntry.Batch(PortableBatch.encode(batch, SimState.RANGES)));
+    return new LogEntry(
+        1, index, new LogEntry.Batch(PortableBatchCodec.encode(batch, GroupSimWorkload.RANGES)));
   }
 
   private void append(LogEntry... entries) {
@@ -59,7 +60,7 @@ class NearlyFullDiskTest {
   }
 
   @Test
-  void whatGrowsIsRefusedAndWhatFreesRoomIsNot() {
+  void fullMasterAcceptsOnlyReclaimingBatches() {
     serve();
     member.store().full(true);
 
@@ -81,7 +82,7 @@ class NearlyFullDiskTest {
   }
 
   @Test
-  void whatWasTakenBeforeTheDiskWasFullHoldsNothingUp() {
+  void earlierProposalDoesNotBlockDeletes() {
     serve();
 
     CompletableFuture<Long> before = propose(put());
@@ -96,19 +97,19 @@ class NearlyFullDiskTest {
   }
 
   @Test
-  void aFollowerTakesWhatGrowsOnlyWithWhatFreesRoom() {
+  void fullFollowerAcceptsPutOnlyWithDelete() {
     member.store().full(true);
 
     append(entry(1, put()));
-    assertThat(member.loaded().outline().lastIndex()).isZero();
+    assertThat(member.loaded().logSummary().lastIndex()).isZero();
 
     append(entry(1, put()), entry(2, delete()));
-    assertThat(member.loaded().outline().lastIndex()).isEqualTo(2);
+    assertThat(member.loaded().logSummary().lastIndex()).isEqualTo(2);
     assertThat(member.member().applied()).isEqualTo(2);
   }
 
   @Test
-  void aFollowerTellsWhyItDoesNotTakeWhatGrows() {
+  void fullFollowerReportsLackOfSpace() {
     member.store().full(true);
 
     append(entry(1, put()));
@@ -116,11 +117,12 @@ class NearlyFullDiskTest {
     assertThat(member.sent)
         .last()
         .isEqualTo(
-            new OneMember.Sent(A, new GroupMessage.OfLog(new LogMessage.Appended(1, 0, 0, false))));
+            new GroupMemberFixture.Sent(
+                A, new GroupMessage.OfLog(new LogMessage.Appended(1, 0, 0, false))));
   }
 
   @Test
-  void whatGrowsIsRefusedWhereAMajorityHasNoRoom() {
+  void putIsRefusedIfMajorityIsFull() {
     serve();
     member.receive(A, new LogMessage.Appended(1, 1, 1, false));
     CompletableFuture<Long> withOneFull = propose(put());
@@ -141,7 +143,7 @@ class NearlyFullDiskTest {
   }
 
   @Test
-  void disksThatBecomeFullBehindAChangeTakeItWithWhatNeedsNoRoom() {
+  void barrierCommitsInFlightPutOnFullDisks() {
     serve();
     CompletableFuture<Long> grows = propose(put());
     member.settle();
@@ -152,7 +154,7 @@ class NearlyFullDiskTest {
     member.member().tick();
     member.settle();
 
-    assertThat(member.member().last()).isEqualTo(3);
+    assertThat(member.member().lastIndex()).isEqualTo(3);
     member.receive(A, new LogMessage.Appended(1, 3, 1, false));
     member.settle();
     assertThat(grows).isCompletedWithValue(2L);
@@ -160,42 +162,42 @@ class NearlyFullDiskTest {
 
   /** The sender pins the partition's old state for the duration of the transfer. */
   @Test
-  void aSnapshotForWhichThereIsNoRoomIsGivenBack() {
-    member.receive(A, new GroupMessage.Offer(7, new Position(1, 9), OneMember.ALL, 100));
-    member.receive(A, new GroupMessage.Chunk(7, 0, OneMember.chunk((byte) 1), false));
+  void snapshotTransferIsAbortedOnFullDisk() {
+    member.receive(A, new GroupMessage.Offer(7, new Position(1, 9), GroupMemberFixture.ALL, 100));
+    member.receive(A, new GroupMessage.Chunk(7, 0, GroupMemberFixture.chunk((byte) 1), false));
     member.settle();
     assertThat(member.isStaged()).isTrue();
 
     member.store().full(true);
-    member.receive(A, new GroupMessage.Chunk(7, 1, OneMember.chunk((byte) 2), false));
+    member.receive(A, new GroupMessage.Chunk(7, 1, GroupMemberFixture.chunk((byte) 2), false));
     for (int i = 0; i < 20; i++) {
       member.now += 100;
       member.member().tick();
       member.settle();
     }
 
-    assertThat(member.sent).contains(new OneMember.Sent(A, new GroupMessage.Close(7)));
+    assertThat(member.sent).contains(new GroupMemberFixture.Sent(A, new GroupMessage.Close(7)));
     assertThat(member.isStaged()).isFalse();
   }
 
   @Test
-  void whoIsNeededTakesWhatItLacksAsLongAsThereIsAReserve() {
+  void neededFollowerCatchesUpWithinReserve() {
     member.store().full(true);
     append(entry(1, put()));
-    assertThat(member.loaded().outline().lastIndex()).isZero();
+    assertThat(member.loaded().logSummary().lastIndex()).isZero();
 
     member.receive(A, new LogMessage.Needed(1));
     append(entry(1, put()));
-    assertThat(member.loaded().outline().lastIndex()).isEqualTo(1);
+    assertThat(member.loaded().logSummary().lastIndex()).isEqualTo(1);
 
     member.store().exhausted(true);
     member.receive(A, new LogMessage.Append(1, new Position(1, 1), List.of(entry(2, put())), 2));
     member.settle();
-    assertThat(member.loaded().outline().lastIndex()).isEqualTo(1);
+    assertThat(member.loaded().logSummary().lastIndex()).isEqualTo(1);
   }
 
   @Test
-  void aMasterBeginsOnDisksThatAreNearlyFull() {
+  void memberBecomesMasterOnNearlyFullDisk() {
     member.store().full(true);
 
     serve();

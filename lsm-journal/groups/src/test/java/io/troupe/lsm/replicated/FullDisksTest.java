@@ -2,7 +2,7 @@ package io.troupe.lsm.replicated;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,7 +27,7 @@ final class FullDisksTest {
 
   private record Envelope(MemberId from, MemberId to, LogMessage message) {}
 
-  private final Map<MemberId, SimMember> members = new HashMap<>();
+  private final Map<MemberId, SimulatedLogMember> members = new HashMap<>();
   private final ArrayDeque<Envelope> network = new ArrayDeque<>();
   private final Set<MemberId> full = new HashSet<>();
   private final Set<MemberId> hanging = new HashSet<>();
@@ -41,7 +41,7 @@ final class FullDisksTest {
     return new MemberId("m" + number);
   }
 
-  private SimMember member(MemberId id) {
+  private SimulatedLogMember member(MemberId id) {
     return Objects.requireNonNull(members.get(id));
   }
 
@@ -51,13 +51,17 @@ final class FullDisksTest {
       all.add(id(i));
     }
     for (MemberId id : all) {
-      SimMember member =
-          new SimMember(id, new LogSettings(200 * MILLI, 64), new Membership(all), SimMutant.NONE);
+      SimulatedLogMember member =
+          new SimulatedLogMember(
+              id,
+              new LogReplicationSettings(200 * MILLI, 64),
+              new Membership(all),
+              LogProtocolMutant.NONE);
       members.put(id, member);
       member.start();
     }
     lease(id(0));
-    pass(5 * SECOND, false);
+    advance(5 * SECOND, false);
     assertThat(member(id(0)).core().isServing()).isTrue();
   }
 
@@ -68,7 +72,7 @@ final class FullDisksTest {
   }
 
   private void input(MemberId id, LogInput input) {
-    SimMember member = member(id);
+    SimulatedLogMember member = member(id);
     for (LogEffect effect : member.core().on(input, now)) {
       switch (effect) {
         case LogEffect.PersistPromise p -> member.persistPromise(p);
@@ -90,7 +94,7 @@ final class FullDisksTest {
     }
   }
 
-  private static LogMessage message(SimMember member, LogEffect.Ship ship) {
+  private static LogMessage message(SimulatedLogMember member, LogEffect.Ship ship) {
     List<LogEntry> entries = member.entries(ship.after(), ship.upTo());
     return ship.fetched()
         ? new LogMessage.Fetched(ship.epoch(), ship.after(), entries)
@@ -100,7 +104,7 @@ final class FullDisksTest {
   /**
    * Runs the steps, optionally with one delete each, and returns the number of deletes attempted.
    */
-  private int pass(int steps, boolean deletes) {
+  private int advance(int steps, boolean deletes) {
     int asked = 0;
     for (int i = 0; i < steps; i++) {
       now += STEP;
@@ -108,13 +112,13 @@ final class FullDisksTest {
         Envelope e = network.remove();
         input(e.to(), new LogInput.Received(e.from(), e.message()));
       }
-      for (SimMember member : members.values()) {
+      for (SimulatedLogMember member : members.values()) {
         boolean writes = !slow.contains(member.id) || now % SYNC < STEP;
         while (member.hasWrites() && writes && !hanging.contains(member.id)) {
           input(member.id, new LogInput.Persisted(member.finishWrite()));
         }
         if (i % 20 == 0) {
-          input(member.id, new LogInput.Room(!full.contains(member.id)));
+          input(member.id, new LogInput.SpaceStatus(!full.contains(member.id)));
           input(member.id, new LogInput.Tick());
         }
       }
@@ -143,23 +147,23 @@ final class FullDisksTest {
         full.add(id(i));
       }
     }
-    pass(random.nextInt(5 * SECOND), true);
+    advance(random.nextInt(5 * SECOND), true);
     for (int i = 1; i <= count / 2; i++) {
       (random.nextBoolean() ? hanging : slow).add(id(i));
     }
     rejected = 0;
-    int asked = pass(60 * SECOND, true);
+    int asked = advance(60 * SECOND, true);
     assertThat(rejected).as("deletes refused").isLessThan(asked / 10);
   }
 
   @Test
-  void aMemberWhoseLogHasBecomeShorterCatchesUpThoughNothingIsWritten() {
+  void restoredMemberCatchesUpInIdleGroup() {
     begin(3);
-    pass(2 * SECOND, true);
-    pass(SECOND, false);
+    advance(2 * SECOND, true);
+    advance(SECOND, false);
 
     member(id(1)).restore(5);
-    pass(5 * SECOND, false);
+    advance(5 * SECOND, false);
 
     assertThat(member(id(1)).core().committed())
         .isGreaterThan(SECOND)
@@ -167,7 +171,7 @@ final class FullDisksTest {
   }
 
   @Test
-  void whatFreesRoomIsTakenThoughMembersThatHaveSomeHang() {
-    Seeds.each(SEEDS, seed -> new FullDisksTest().run(seed));
+  void deletesSucceedWhileMembersWithSpaceHang() {
+    SeededSimulationRunner.each(SEEDS, seed -> new FullDisksTest().run(seed));
   }
 }

@@ -2,21 +2,24 @@ package io.troupe.lsm.replicated;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.testkit.Seeds;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Many seeds of {@link LogSim}: {@link Seeds} says how to replay one, or run more of them. */
+/**
+ * Many seeds of {@link ReplicatedLogSim}: {@link SeededSimulationRunner} says how to replay one, or
+ * run more of them.
+ */
 final class ReplicatedLogSimTest {
 
   private static final int STEPS = 2_000;
   private static final long SEEDS = 10_000;
   private static final long MUTANTS = 20_000;
 
-  private static LogSim run(long seed, SimMutant mutant) {
-    var sim = new LogSim(seed, mutant);
+  private static ReplicatedLogSim run(long seed, LogProtocolMutant mutant) {
+    var sim = new ReplicatedLogSim(seed, mutant);
     sim.run(STEPS);
     sim.checkMajority();
     sim.healAndCheck();
@@ -24,14 +27,14 @@ final class ReplicatedLogSimTest {
   }
 
   @Test
-  void whatIsCommittedStaysAndAMajorityServesWhateverHappens() {
+  void committedEntriesSurviveAndMajorityServes() {
     var seeds = new LongAdder();
     var committed = new LongAdder();
     var served = new LongAdder();
-    Seeds.each(
+    SeededSimulationRunner.each(
         SEEDS,
         seed -> {
-          LogSim sim = run(seed, SimMutant.NONE);
+          ReplicatedLogSim sim = run(seed, LogProtocolMutant.NONE);
           seeds.increment();
           committed.add(sim.committed());
           served.add(sim.served());
@@ -44,8 +47,8 @@ final class ReplicatedLogSimTest {
   }
 
   @ParameterizedTest
-  @EnumSource(value = SimMutant.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-  void aBrokenRuleIsNoticed(SimMutant mutant) {
-    assertThat(Seeds.anyFails(MUTANTS, seed -> run(seed, mutant))).isTrue();
+  @EnumSource(value = LogProtocolMutant.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  void eachMutantIsDetected(LogProtocolMutant mutant) {
+    assertThat(SeededSimulationRunner.anyFails(MUTANTS, seed -> run(seed, mutant))).isTrue();
   }
 }

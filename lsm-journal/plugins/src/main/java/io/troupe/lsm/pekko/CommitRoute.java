@@ -35,7 +35,7 @@ public interface CommitRoute {
    * queries do not see states in another index than the default one.
    */
   default String stateIndex() {
-    return StateIndices.STATES;
+    return DurableStateIndices.STATES;
   }
 
   /**

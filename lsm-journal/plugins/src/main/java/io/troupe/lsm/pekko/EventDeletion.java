@@ -22,7 +22,7 @@ record EventDeletion(
     long to,
     Executor blocking) {
   /** Bounds the memory used by a large deletion. */
-  private static final int BATCH = 1_000;
+  private static final int MAX_BATCH_EVENTS = 1_000;
 
   /** Keeps a routed batch small enough for one message. */
   private static final int BATCH_BYTES = 128 << 10;
@@ -33,28 +33,32 @@ record EventDeletion(
     }
     WriteBatch batch = new WriteBatch();
     long done = to;
-    try (Cursor c = store.cursor(indices.events(), Keys.range(persistenceId, from, to))) {
+    try (Cursor c =
+        store.cursor(indices.events(), PersistenceKeyCodec.range(persistenceId, from, to))) {
       int events = 0;
       while (c.next()) {
         add(batch, c.key().clone(), c.value());
-        if (++events == BATCH || batch.bytes() > BATCH_BYTES) {
-          done = Keys.number(c.key());
+        if (++events == MAX_BATCH_EVENTS || batch.bytes() > BATCH_BYTES) {
+          done = PersistenceKeyCodec.number(c.key());
           break;
         }
       }
     }
     long last = done;
-    batch.put(indices.deleted(), Keys.plain(persistenceId), Keys.ordinal(last));
+    batch.put(
+        indices.deleted(),
+        PersistenceKeyCodec.plain(persistenceId),
+        PersistenceKeyCodec.ordinal(last));
     return commit.apply(batch).thenComposeAsync(sequence -> runFrom(last + 1), blocking);
   }
 
   private void add(WriteBatch batch, byte[] key, byte[] record) {
     batch.delete(indices.events(), key);
-    EventFormat.Indexed entry = EventFormat.indexed(key, record);
+    JournalEventFormat.QueryIndexKeys entry = JournalEventFormat.indexed(key, record);
     if (entry.ordinal() != 0) {
-      batch.delete(indices.log(), Keys.ordinal(entry.ordinal()));
+      batch.delete(indices.log(), PersistenceKeyCodec.ordinal(entry.ordinal()));
       for (String tag : entry.tags()) {
-        batch.delete(indices.tags(), Keys.numbered(tag, entry.ordinal()));
+        batch.delete(indices.tags(), PersistenceKeyCodec.numbered(tag, entry.ordinal()));
       }
     }
   }

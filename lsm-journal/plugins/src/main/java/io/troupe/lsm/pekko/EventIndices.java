@@ -4,11 +4,11 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.Store;
 
 /**
- * The journal's indices. {@link Keys} defines the key encodings.
+ * The journal's indices. {@link PersistenceKeyCodec} defines the key encodings.
  *
  * <pre>
  *   index            key                 value
- *   journal.events   persistence id, nr  the event, see EventFormat
+ *   journal.events   persistence id, nr  the event, see JournalEventFormat
  *   journal.highest  persistence id      highest sequence number (u64), never deleted
  *   journal.deleted  persistence id      highest deleted sequence number (u64)
  *   journal.log      ordinal             slice (u16), key of the event

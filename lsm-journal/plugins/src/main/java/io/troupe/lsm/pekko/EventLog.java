@@ -15,12 +15,17 @@ import java.util.Optional;
 public final class EventLog {
   private final Store store;
   private final EventIndices indices;
-  private final EventFormat format;
-  private final CommitOrder order;
+  private final JournalEventFormat format;
+  private final QueryOffsetSequencer order;
   private final Signals signals;
   private final boolean indexed;
 
-  EventLog(Store store, EventFormat format, CommitOrder order, Signals signals, boolean indexed) {
+  EventLog(
+      Store store,
+      JournalEventFormat format,
+      QueryOffsetSequencer order,
+      Signals signals,
+      boolean indexed) {
     this.store = store;
     this.indices = EventIndices.of(store);
     this.format = format;
@@ -31,7 +36,7 @@ public final class EventLog {
 
   /** Returns the slice of a persistence id. */
   public static int slice(String persistenceId) {
-    return Slices.of(persistenceId);
+    return EntitySliceRange.of(persistenceId);
   }
 
   /** Returns the notifier that signals newly readable events. */
@@ -41,14 +46,15 @@ public final class EventLog {
 
   /** Events of one id; positions are sequence numbers. */
   public Pages<StoredEvent> byId(String id, long to, int pageSize, boolean live) {
-    return new EventPages(store, indices, format, id, to, new PageLimit(pageSize), live);
+    return new EntityEventPageReader(
+        store, indices, format, id, to, new QueryPageLimit(pageSize), live);
   }
 
   /** Events with a tag; positions are ordinals. */
   public Pages<StoredEvent> byTag(String tag, int pageSize, boolean live) {
     return pages(
         indexed().tags(),
-        (from, to) -> Keys.range(tag, from, to),
+        (from, to) -> PersistenceKeyCodec.range(tag, from, to),
         (snapshot, key, value) -> event(snapshot, value),
         pageSize,
         live);
@@ -57,16 +63,18 @@ public final class EventLog {
   /** Events of some slices of an entity type; positions are ordinals. */
   public Pages<StoredEvent> bySlices(
       String entityType, int min, int max, int pageSize, boolean live) {
-    Slices slices = new Slices(entityType, min, max);
+    EntitySliceRange entitySliceRange = new EntitySliceRange(entityType, min, max);
     return pages(
         indexed().log(),
-        Keys::ordinals,
+        PersistenceKeyCodec::ordinals,
         (snapshot, key, value) -> {
-          if (!slices.contain(Slices.slice(value))) {
+          if (!entitySliceRange.contains(EntitySliceRange.slice(value))) {
             return Optional.empty();
           }
-          byte[] event = Slices.key(value);
-          return slices.contain(Keys.name(event)) ? event(snapshot, event) : Optional.empty();
+          byte[] event = EntitySliceRange.key(value);
+          return entitySliceRange.contains(PersistenceKeyCodec.name(event))
+              ? event(snapshot, event)
+              : Optional.empty();
         },
         pageSize,
         live);
@@ -76,41 +84,45 @@ public final class EventLog {
   public Pages<String> ids(int pageSize, boolean live) {
     return pages(
         indexed().ids(),
-        Keys::ordinals,
+        PersistenceKeyCodec::ordinals,
         (snapshot, key, value) ->
-            Optional.of(new Sized<>(Keys.name(value, value.length), value.length)),
+            Optional.of(
+                new SizedElement<>(PersistenceKeyCodec.name(value, value.length), value.length)),
         pageSize,
         live);
   }
 
   /** Returns the persistence ids that follow {@code after}, in byte order. */
   public List<String> idsAfter(Optional<String> after, int limit) {
-    return Keys.namesAfter(store, indices.highest(), after, limit);
+    return PersistenceKeyCodec.namesAfter(store, indices.highest(), after, limit);
   }
 
   /** The highest sequence number ever written; empty when there was none. */
   public Optional<Long> highest(String id) {
-    return store.get(indices.highest(), Keys.plain(id)).map(Keys::number);
+    return store
+        .get(indices.highest(), PersistenceKeyCodec.plain(id))
+        .map(PersistenceKeyCodec::number);
   }
 
   public Optional<StoredEvent> event(String id, long sequenceNr) {
-    byte[] key = Keys.numbered(id, sequenceNr);
+    byte[] key = PersistenceKeyCodec.numbered(id, sequenceNr);
     return store.get(indices.events(), key).map(record -> format.decode(key, record));
   }
 
-  private Optional<Sized<StoredEvent>> event(Snapshot snapshot, byte[] key) {
+  private Optional<SizedElement<StoredEvent>> event(Snapshot snapshot, byte[] key) {
     return snapshot
         .get(indices.events(), key)
-        .map(record -> new Sized<>(format.decode(key, record), record.length));
+        .map(record -> new SizedElement<>(format.decode(key, record), record.length));
   }
 
   private <T> Pages<T> pages(
       Index index,
-      OrdinalPages.Range range,
-      OrdinalPages.Entry<T> entry,
+      QueryIndexPageReader.KeyRangeFactory range,
+      QueryIndexPageReader.EntryResolver<T> entry,
       int pageSize,
       boolean live) {
-    return new OrdinalPages<>(store, order, index, range, entry, new PageLimit(pageSize), live);
+    return new QueryIndexPageReader<>(
+        store, order, index, range, entry, new QueryPageLimit(pageSize), live);
   }
 
   private EventIndices indexed() {

@@ -34,21 +34,24 @@ public final class LsmDurableStateStore
         DurableStateStoreBySliceQuery<Object>,
         DurableStateStorePagedPersistenceIdsQuery<Object> {
   private final ExtendedActorSystem system;
-  private final States states;
-  private final StateLog log;
+  private final DurableStateStorage durableStateStorage;
+  private final DurableStateQueryReader log;
   private final FollowSettings streams;
 
-  LsmDurableStateStore(ExtendedActorSystem system, SharedStore shared, FollowSettings streams) {
+  LsmDurableStateStore(
+      ExtendedActorSystem system, SharedPluginStore shared, FollowSettings streams) {
     this.system = system;
-    this.states = shared.states();
-    this.log = shared.stateLog();
+    this.durableStateStorage = shared.durableStateStorage();
+    this.log = shared.durableStateQueryReader();
     this.streams = streams;
   }
 
   @Override
   public CompletionStage<GetObjectResult<Object>> getObject(String id) {
     return Unwrapped.stage(
-        states.get(id).thenApply(s -> new GetObjectResult<>(s.value(), s.head().revision())));
+        durableStateStorage
+            .get(id)
+            .thenApply(s -> new GetObjectResult<>(s.value(), s.head().revision())));
   }
 
   /**
@@ -60,14 +63,14 @@ public final class LsmDurableStateStore
    */
   @Override
   public CompletionStage<Done> upsertObject(String id, long revision, Object value, String tag) {
-    return done(states.put(id, revision, value, tag));
+    return done(durableStateStorage.put(id, revision, value, tag));
   }
 
   /** Removes a state and its revision, so that the next revision is 1. */
   @Override
   @SuppressWarnings("deprecation") // part of the interface
   public CompletionStage<Done> deleteObject(String id) {
-    return done(states.forget(id));
+    return done(durableStateStorage.purge(id));
   }
 
   /**
@@ -79,7 +82,7 @@ public final class LsmDurableStateStore
    */
   @Override
   public CompletionStage<Done> deleteObject(String id, long revision) {
-    return done(states.delete(id, revision));
+    return done(durableStateStorage.delete(id, revision));
   }
 
   private static CompletionStage<Done> done(CompletionStage<Void> stage) {

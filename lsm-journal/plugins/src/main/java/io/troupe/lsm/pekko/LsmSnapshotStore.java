@@ -11,34 +11,38 @@ import org.apache.pekko.persistence.snapshot.japi.SnapshotStore;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
-/** The actor that Pekko starts for {@code lsm-journal.snapshot-store}; see {@link Snapshots}. */
+/**
+ * The actor that Pekko starts for {@code lsm-journal.snapshot-store}; see {@link
+ * EntitySnapshotStorage}.
+ */
 public final class LsmSnapshotStore extends SnapshotStore {
-  private final Snapshots snapshots;
+  private final EntitySnapshotStorage entitySnapshotStorage;
 
   /** Called by Pekko with the plugin's configuration. */
   public LsmSnapshotStore(Config config) {
-    this.snapshots = LsmStores.get(context().system()).shared(config).snapshots();
+    this.entitySnapshotStorage =
+        LsmStores.get(context().system()).shared(config).entitySnapshotStorage();
   }
 
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String id, SnapshotSelectionCriteria criteria) {
-    return asScala(snapshots.load(id, criteria));
+    return asScala(entitySnapshotStorage.load(id, criteria));
   }
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
-    return asScala(snapshots.save(metadata, snapshot));
+    return asScala(entitySnapshotStorage.save(metadata, snapshot));
   }
 
   @Override
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
-    return asScala(snapshots.delete(metadata));
+    return asScala(entitySnapshotStorage.delete(metadata));
   }
 
   @Override
   public Future<Void> doDeleteAsync(String id, SnapshotSelectionCriteria criteria) {
-    return asScala(snapshots.delete(id, criteria));
+    return asScala(entitySnapshotStorage.delete(id, criteria));
   }
 
   private static <T> Future<T> asScala(CompletionStage<T> stage) {

@@ -26,13 +26,13 @@ public final class LsmStores implements Extension {
 
   private final ExtendedActorSystem system;
   private final Config settings;
-  private final Routes routes;
-  private final Map<Path, SharedStore> open = new HashMap<>();
+  private final CommitRouteRegistry commitRouteRegistry;
+  private final Map<Path, SharedPluginStore> open = new HashMap<>();
 
   private LsmStores(ExtendedActorSystem system) {
     this.system = system;
     this.settings = system.settings().config().getConfig("lsm-journal");
-    this.routes = new Routes(settings.getBoolean("query-index"));
+    this.commitRouteRegistry = new CommitRouteRegistry(settings.getBoolean("query-index"));
     // Runs after all actors have stopped but before termination completes, so that a caller that
     // awaits termination can reopen the directory.
     system.registerOnTermination(this::close);
@@ -73,7 +73,7 @@ public final class LsmStores implements Extension {
    *     on any thread, so it must be fast and thread-safe. An exception fails the write
    */
   public void route(Function<String, Optional<CommitRoute>> byPersistenceId) {
-    routes.set(byPersistenceId);
+    commitRouteRegistry.set(byPersistenceId);
   }
 
   /**
@@ -81,7 +81,7 @@ public final class LsmStores implements Extension {
    * independent components route their own ids.
    */
   public void addRoute(Function<String, Optional<CommitRoute>> byPersistenceId) {
-    routes.add(byPersistenceId);
+    commitRouteRegistry.add(byPersistenceId);
   }
 
   /**
@@ -89,16 +89,16 @@ public final class LsmStores implements Extension {
    * on, a newly routed id is written only through its route.
    */
   public CompletionStage<Void> settled() {
-    return routes.settled();
+    return commitRouteRegistry.drainInFlightWrites();
   }
 
   /** Returns the store in a plugin's own directory, or else in the default directory. */
-  SharedStore shared(Config plugin) {
+  SharedPluginStore shared(Config plugin) {
     String own = plugin.hasPath("directory") ? plugin.getString("directory") : "";
     return shared(own.isEmpty() ? settings.getString("directory") : own);
   }
 
-  private synchronized SharedStore shared(String directory) {
+  private synchronized SharedPluginStore shared(String directory) {
     if (directory.isEmpty()) {
       throw new IllegalArgumentException(
           "lsm-journal.directory is not set: name the directory in which this ActorSystem, and no"
@@ -107,7 +107,7 @@ public final class LsmStores implements Extension {
     return open.computeIfAbsent(Path.of(directory).toAbsolutePath().normalize(), this::open);
   }
 
-  private SharedStore open(Path directory) {
+  private SharedPluginStore open(Path directory) {
     Store store;
     try {
       store = Store.open(directory, options(settings.getConfig("store")));
@@ -115,7 +115,7 @@ public final class LsmStores implements Extension {
       throw new UncheckedIOException("cannot open the store in " + directory, e);
     }
     try {
-      return SharedStore.on(store, system, settings, routes);
+      return SharedPluginStore.on(store, system, settings, commitRouteRegistry);
     } catch (RuntimeException e) {
       store.close();
       throw e;

@@ -14,14 +14,14 @@ public final class PersistenceRanges {
 
   /** Returns the ranges of one persistence id. */
   public static List<GroupRanges.Owned> ofId(String id) {
-    byte[] plain = Keys.plain(id);
-    KeyRange alone = KeyRange.between(plain, Keys.next(id));
-    return of(KeyRange.prefix(Keys.next(id)), alone);
+    byte[] plain = PersistenceKeyCodec.plain(id);
+    KeyRange alone = KeyRange.between(plain, PersistenceKeyCodec.next(id));
+    return of(KeyRange.prefix(PersistenceKeyCodec.next(id)), alone);
   }
 
   /** Returns the ranges of all persistence ids with a prefix. */
   public static List<GroupRanges.Owned> ofPrefix(String prefix) {
-    KeyRange all = KeyRange.prefix(Keys.plain(prefix));
+    KeyRange all = KeyRange.prefix(PersistenceKeyCodec.plain(prefix));
     return of(all, all);
   }
 
@@ -30,6 +30,6 @@ public final class PersistenceRanges {
         new GroupRanges.Owned(EventIndices.EVENTS, numbered),
         new GroupRanges.Owned(EventIndices.HIGHEST, plain),
         new GroupRanges.Owned(EventIndices.DELETED, plain),
-        new GroupRanges.Owned(StateIndices.STATES, plain));
+        new GroupRanges.Owned(DurableStateIndices.STATES, plain));
   }
 }

@@ -1,14 +1,14 @@
 package io.troupe.lsm.pekko;
 
 import static io.troupe.lsm.pekko.JournalProbe.atomic;
-import static io.troupe.lsm.pekko.Pulled.await;
+import static io.troupe.lsm.pekko.StreamProbe.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.pekko.StateFormat.Stored;
+import io.troupe.lsm.pekko.DurableStateFormat.StoredState;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,25 +35,25 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests commit routes with two nodes, either of which may write the shared data. */
 final class CommitRouteTest {
-  private static final String SPECIAL =
+  private static final String CONFIG =
       """
       lsm-journal.query-index = off
       pekko.actor {
         serializers.text = "io.troupe.lsm.pekko.TextSerializer"
         serialization-bindings {
-          "io.troupe.lsm.pekko.Ledger$Added" = text
-          "io.troupe.lsm.pekko.Ledger$Total" = text
+          "io.troupe.lsm.pekko.EventSourcedLedgerEntity$Added" = text
+          "io.troupe.lsm.pekko.EventSourcedLedgerEntity$Total" = text
         }
       }
       """;
 
-  private static @Nullable Node first;
-  private static @Nullable Node second;
+  private static @Nullable PersistenceTestNode first;
+  private static @Nullable PersistenceTestNode second;
 
-  private final Both both = new Both();
+  private final MirroringRoute mirroringRoute = new MirroringRoute();
 
   /** Applies each batch on both nodes and records it. */
-  private static final class Both implements CommitRoute {
+  private static final class MirroringRoute implements CommitRoute {
     final ConcurrentLinkedQueue<WriteBatch> batches = new ConcurrentLinkedQueue<>();
 
     @Override
@@ -66,12 +66,12 @@ final class CommitRouteTest {
     /** The names of the indices that were written. */
     Set<String> indices() {
       Set<String> names = new TreeSet<>();
-      batches.forEach(batch -> batch.visit(new Names(names)));
+      batches.forEach(batch -> batch.visit(new IndexNameCollector(names)));
       return names;
     }
   }
 
-  private record Names(Set<String> names) implements WriteBatch.Visitor {
+  private record IndexNameCollector(Set<String> names) implements WriteBatch.Visitor {
     @Override
     public void put(Index index, byte[] key, byte[] value) {
       names.add(index.name());
@@ -93,7 +93,7 @@ final class CommitRouteTest {
     }
   }
 
-  private record Copy(Store store, WriteBatch batch) implements WriteBatch.Visitor {
+  private record BatchCopier(Store store, WriteBatch batch) implements WriteBatch.Visitor {
     @Override
     public void put(Index index, byte[] key, byte[] value) {
       batch.put(store.index(index.name()), key, value);
@@ -117,14 +117,14 @@ final class CommitRouteTest {
 
   private static CompletionStage<Long> copy(WriteBatch batch, Store store) {
     var copy = new WriteBatch();
-    batch.visit(new Copy(store, copy));
+    batch.visit(new BatchCopier(store, copy));
     return store.commit(copy, Durability.OS);
   }
 
   @BeforeAll
   static void start(@TempDir Path directory) {
-    first = Node.in(directory.resolve("a"), SPECIAL);
-    second = Node.in(directory.resolve("b"), SPECIAL);
+    first = PersistenceTestNode.in(directory.resolve("a"), CONFIG);
+    second = PersistenceTestNode.in(directory.resolve("b"), CONFIG);
   }
 
   @AfterAll
@@ -135,52 +135,52 @@ final class CommitRouteTest {
 
   @BeforeEach
   void routeToBoth() {
-    route(a(), both);
-    route(b(), both);
+    route(a(), mirroringRoute);
+    route(b(), mirroringRoute);
   }
 
-  private static Node a() {
+  private static PersistenceTestNode a() {
     return Objects.requireNonNull(first);
   }
 
-  private static Node b() {
+  private static PersistenceTestNode b() {
     return Objects.requireNonNull(second);
   }
 
   /** Routes the ids that begin with "both". */
-  private static void route(Node node, CommitRoute route) {
+  private static void route(PersistenceTestNode node, CommitRoute route) {
     LsmStores.get(node.system())
         .route(id -> id.startsWith("both") ? Optional.of(route) : Optional.empty());
   }
 
   private static CompletableFuture<List<Optional<Exception>>> write(
-      Node node, String id, long number, Object event) {
+      PersistenceTestNode node, String id, long number, Object event) {
     var repr =
         new PersistentImpl(
             event, number, id, "", false, Actor.noSender(), "writer", 0, scala.Option.empty());
-    return node.shared().events().write(List.of(atomic(repr))).toCompletableFuture();
+    return node.shared().journalEventStorage().write(List.of(atomic(repr))).toCompletableFuture();
   }
 
-  private static long highest(Node node, String id) {
-    return await(node.shared().events().highest(id));
+  private static long highest(PersistenceTestNode node, String id) {
+    return await(node.shared().journalEventStorage().highestSequenceNr(id));
   }
 
-  private static List<Object> replay(Node node, String id) {
+  private static List<Object> replay(PersistenceTestNode node, String id) {
     List<Object> events = new ArrayList<>();
     await(
         node.shared()
-            .events()
+            .journalEventStorage()
             .replay(id, 1, Long.MAX_VALUE, Long.MAX_VALUE, e -> events.add(e.payload())));
     return events;
   }
 
-  private static Stored state(Node node, String id) {
-    return await(node.shared().states().get(id));
+  private static StoredState state(PersistenceTestNode node, String id) {
+    return await(node.shared().durableStateStorage().get(id));
   }
 
-  private static void fails(CompletableFuture<?> done, Class<?> why, String message) {
+  private static void assertFails(CompletableFuture<?> done, Class<?> why, String message) {
     assertThat(done)
-        .failsWithin(Node.LIMIT)
+        .failsWithin(PersistenceTestNode.TIMEOUT)
         .withThrowableThat()
         .havingCause()
         .isInstanceOf(why)
@@ -188,15 +188,17 @@ final class CommitRouteTest {
   }
 
   @Test
-  void anEventAndItsRecordsGoWhereItsIdIsCommitted() {
-    await(write(a(), "both-event", 1, new Ledger.Added("one")));
-    await(write(a(), "alone", 1, new Ledger.Added("two")));
+  void eventAndRecordsUseTheIdsRoute() {
+    await(write(a(), "both-event", 1, new EventSourcedLedgerEntity.Added("one")));
+    await(write(a(), "alone", 1, new EventSourcedLedgerEntity.Added("two")));
 
-    assertThat(both.batches).hasSize(1);
-    assertThat(both.indices()).containsExactly("journal.events", "journal.highest", "test.ledger");
-    for (Node node : List.of(a(), b())) {
-      assertThat(replay(node, "both-event")).containsExactly(new Ledger.Added("one"));
-      Index ledger = node.store().index(Ledger.INDEX);
+    assertThat(mirroringRoute.batches).hasSize(1);
+    assertThat(mirroringRoute.indices())
+        .containsExactly("journal.events", "journal.highest", "test.ledger");
+    for (PersistenceTestNode node : List.of(a(), b())) {
+      assertThat(replay(node, "both-event"))
+          .containsExactly(new EventSourcedLedgerEntity.Added("one"));
+      Index ledger = node.store().index(EventSourcedLedgerEntity.INDEX);
       assertThat(node.store().get(ledger, "one".getBytes(StandardCharsets.UTF_8))).isPresent();
     }
     assertThat(replay(a(), "alone")).hasSize(1);
@@ -204,12 +206,13 @@ final class CommitRouteTest {
   }
 
   @Test
-  void anEventIsPersistedWhenTheRouteSaysSo() {
+  void persistWaitsForRoute() {
     CompletableFuture<Long> committed = new CompletableFuture<>();
     route(a(), batch -> committed);
 
     CompletableFuture<?> written = write(a(), "both-later", 1, "one");
-    CompletionStage<Long> highest = a().shared().events().highest("both-later");
+    CompletionStage<Long> highest =
+        a().shared().journalEventStorage().highestSequenceNr("both-later");
 
     assertThat(replay(a(), "both-later")).isEmpty();
     assertThat(written).isNotDone();
@@ -220,12 +223,12 @@ final class CommitRouteTest {
   }
 
   @Test
-  void whoWritesNextKnowsWhatAnotherHasWritten() {
+  void writerSeesOtherNodesEvents() {
     await(write(a(), "both-turns", 1, "a1"));
     assertThat(highest(a(), "both-turns")).isEqualTo(1);
     await(write(b(), "both-turns", 2, "b2"));
 
-    fails(
+    assertFails(
         write(a(), "both-turns", 2, "a2"),
         IllegalStateException.class,
         "another writer has written both-turns up to 2");
@@ -239,19 +242,19 @@ final class CommitRouteTest {
   }
 
   @Test
-  void whatWasKnownBeforeAnIdHadARouteDoesNotCount() {
+  void routedIdIgnoresCachedSequenceNumber() {
     LsmStores.get(a().system()).route(id -> Optional.empty());
     await(write(a(), "both-since", 1, "a1"));
-    route(a(), both);
+    route(a(), mirroringRoute);
     await(write(b(), "both-since", 2, "b2"));
 
-    fails(write(a(), "both-since", 2, "a2"), IllegalStateException.class, "another writer");
+    assertFails(write(a(), "both-since", 2, "a2"), IllegalStateException.class, "another writer");
   }
 
   @Test
-  void routesThatAreAddedCountBehindThoseBefore() {
-    Both others = new Both();
-    route(a(), both);
+  void earlierRoutesTakePrecedence() {
+    MirroringRoute others = new MirroringRoute();
+    route(a(), mirroringRoute);
     LsmStores.get(a().system())
         .addRoute(id -> id.contains("added") ? Optional.of(others) : Optional.empty());
 
@@ -259,13 +262,13 @@ final class CommitRouteTest {
     await(write(a(), "added-too", 1, "a1"));
     await(write(a(), "neither", 1, "a1"));
 
-    assertThat(both.batches).hasSize(1);
+    assertThat(mirroringRoute.batches).hasSize(1);
     assertThat(others.batches).hasSize(1);
     assertThat(highest(b(), "added-too")).isEqualTo(1);
   }
 
   /** Accepts fenced batches only in its current epoch. */
-  private static final class OfEpoch implements CommitRoute {
+  private static final class EpochCheckingRoute implements CommitRoute {
     volatile long epoch = 1;
 
     @Override
@@ -282,21 +285,21 @@ final class CommitRouteTest {
   }
 
   @Test
-  void whatWasReadUnderAnEpochIsCommittedUnderNoOther() {
-    var route = new OfEpoch();
+  void fencedWriteIsRejectedInAnotherEpoch() {
+    var route = new EpochCheckingRoute();
     route(a(), route);
     await(write(a(), "both-fenced", 1, new Fenced(1, "one")));
-    await(a().shared().states().put("both-fenced", 1, new Fenced(1, "first"), ""));
+    await(a().shared().durableStateStorage().put("both-fenced", 1, new Fenced(1, "first"), ""));
 
     route.epoch = 2;
 
-    fails(
+    assertFails(
         write(a(), "both-fenced", 2, new Fenced(1, "late")),
         IllegalStateException.class,
         "epoch is 2");
-    fails(
+    assertFails(
         a().shared()
-            .states()
+            .durableStateStorage()
             .put("both-fenced", 2, new Fenced(1, "late"), "")
             .toCompletableFuture(),
         IllegalStateException.class,
@@ -307,8 +310,8 @@ final class CommitRouteTest {
   }
 
   @Test
-  void aRouteThatKnowsNoEpochsTakesNothingThatHasOne() {
-    fails(
+  void routeWithoutEpochsRejectsFencedWrites() {
+    assertFails(
         write(a(), "both-unfenced", 1, new Fenced(1, "one")),
         UnsupportedOperationException.class,
         "does not support epochs");
@@ -319,32 +322,34 @@ final class CommitRouteTest {
   @Test
   void aRouteThatFailsStopsTheEntity() {
     TestProbe<Integer> probe = TestProbe.create(Adapter.toTyped(a().system()));
-    ActorRef<Ledger.Add> ledger = Adapter.spawnAnonymous(a().system(), Ledger.create("both-fails"));
-    ledger.tell(new Ledger.Add("one", probe.ref()));
-    probe.expectMessage(Node.LIMIT, 1);
+    ActorRef<EventSourcedLedgerEntity.Add> ledger =
+        Adapter.spawnAnonymous(a().system(), EventSourcedLedgerEntity.create("both-fails"));
+    ledger.tell(new EventSourcedLedgerEntity.Add("one", probe.ref()));
+    probe.expectMessage(PersistenceTestNode.TIMEOUT, 1);
     route(a(), batch -> CompletableFuture.failedFuture(new IllegalStateException("no master")));
 
-    ledger.tell(new Ledger.Add("two", probe.ref()));
+    ledger.tell(new EventSourcedLedgerEntity.Add("two", probe.ref()));
 
-    probe.expectTerminated(ledger, Node.LIMIT);
+    probe.expectTerminated(ledger, PersistenceTestNode.TIMEOUT);
     assertThat(highest(a(), "both-fails")).isEqualTo(1);
-    route(a(), both);
-    ActorRef<Ledger.Add> again = Adapter.spawnAnonymous(a().system(), Ledger.create("both-fails"));
-    again.tell(new Ledger.Add("three", probe.ref()));
-    probe.expectMessage(Node.LIMIT, 2);
+    route(a(), mirroringRoute);
+    ActorRef<EventSourcedLedgerEntity.Add> again =
+        Adapter.spawnAnonymous(a().system(), EventSourcedLedgerEntity.create("both-fails"));
+    again.tell(new EventSourcedLedgerEntity.Add("three", probe.ref()));
+    probe.expectMessage(PersistenceTestNode.TIMEOUT, 2);
   }
 
   @Test
-  void whatARouteThrowsFailsThePersist() {
+  void routeExceptionFailsPersist() {
     route(
         a(),
         batch -> {
           throw new IllegalArgumentException("not owned");
         });
 
-    fails(write(a(), "both-throws", 1, "one"), IllegalArgumentException.class, "not owned");
-    fails(
-        a().shared().states().put("both-throws", 1, "one", "").toCompletableFuture(),
+    assertFails(write(a(), "both-throws", 1, "one"), IllegalArgumentException.class, "not owned");
+    assertFails(
+        a().shared().durableStateStorage().put("both-throws", 1, "one", "").toCompletableFuture(),
         IllegalArgumentException.class,
         "not owned");
   }
@@ -354,72 +359,75 @@ final class CommitRouteTest {
     for (int n = 1; n <= 5; n++) {
       await(write(n % 2 == 0 ? a() : b(), "both-deleted", n, "e" + n));
     }
-    both.batches.clear();
+    mirroringRoute.batches.clear();
 
-    await(a().shared().events().deleteTo("both-deleted", 2));
-    await(b().shared().events().deleteTo("both-deleted", 4));
+    await(a().shared().journalEventStorage().deleteTo("both-deleted", 2));
+    await(b().shared().journalEventStorage().deleteTo("both-deleted", 4));
 
-    assertThat(both.indices()).containsExactly("journal.deleted", "journal.events");
-    for (Node node : List.of(a(), b())) {
+    assertThat(mirroringRoute.indices()).containsExactly("journal.deleted", "journal.events");
+    for (PersistenceTestNode node : List.of(a(), b())) {
       assertThat(replay(node, "both-deleted")).containsExactly("e5");
       assertThat(highest(node, "both-deleted")).isEqualTo(5);
     }
   }
 
   @Test
-  void aStateThatAnotherHasWrittenIsNotReplaced() {
-    await(a().shared().states().put("both-state", 1, "a1", ""));
-    await(b().shared().states().put("both-state", 2, "b2", ""));
+  void otherNodesStateIsNotOverwritten() {
+    await(a().shared().durableStateStorage().put("both-state", 1, "a1", ""));
+    await(b().shared().durableStateStorage().put("both-state", 2, "b2", ""));
 
-    fails(
-        a().shared().states().put("both-state", 2, "a2", "").toCompletableFuture(),
+    assertFails(
+        a().shared().durableStateStorage().put("both-state", 2, "a2", "").toCompletableFuture(),
         IllegalStateException.class,
         "has revision 2, cannot write revision 2");
-    fails(
-        a().shared().states().delete("both-state", 2).toCompletableFuture(),
+    assertFails(
+        a().shared().durableStateStorage().delete("both-state", 2).toCompletableFuture(),
         DeleteRevisionException.class,
         "has revision 2, cannot delete revision 2");
     assertThat(state(a(), "both-state").value()).contains("b2");
-    await(a().shared().states().delete("both-state", 3));
+    await(a().shared().durableStateStorage().delete("both-state", 3));
     assertThat(state(b(), "both-state").value()).isEmpty();
     assertThat(state(b(), "both-state").head().revision()).isEqualTo(3);
-    await(b().shared().states().put("both-state", 4, "b4", ""));
-    await(a().shared().states().forget("both-state"));
-    await(b().shared().states().put("both-state", 1, "b1", ""));
+    await(b().shared().durableStateStorage().put("both-state", 4, "b4", ""));
+    await(a().shared().durableStateStorage().purge("both-state"));
+    await(b().shared().durableStateStorage().put("both-state", 1, "b1", ""));
     assertThat(state(a(), "both-state").value()).contains("b1");
-    assertThat(both.indices()).containsExactly("state");
+    assertThat(mirroringRoute.indices()).containsExactly("state");
   }
 
   @Test
-  void aStateThatWasKnownBeforeItsIdHadARouteDoesNotCount() {
+  void routedIdIgnoresCachedRevision() {
     LsmStores.get(a().system()).route(id -> Optional.empty());
-    await(a().shared().states().put("both-state-since", 1, "a1", ""));
-    route(a(), both);
-    await(b().shared().states().put("both-state-since", 1, "b1", ""));
-    await(b().shared().states().put("both-state-since", 2, "b2", ""));
+    await(a().shared().durableStateStorage().put("both-state-since", 1, "a1", ""));
+    route(a(), mirroringRoute);
+    await(b().shared().durableStateStorage().put("both-state-since", 1, "b1", ""));
+    await(b().shared().durableStateStorage().put("both-state-since", 2, "b2", ""));
 
-    fails(
-        a().shared().states().put("both-state-since", 2, "a2", "").toCompletableFuture(),
+    assertFails(
+        a().shared()
+            .durableStateStorage()
+            .put("both-state-since", 2, "a2", "")
+            .toCompletableFuture(),
         IllegalStateException.class,
         "has revision 2");
   }
 
   @Test
-  void theIndicesOfTheQueriesAreForOneStore(@TempDir Path directory) {
-    try (Node indexed = Node.in(directory)) {
-      route(indexed, both);
+  void routesAreRejectedWithQueryIndex(@TempDir Path directory) {
+    try (PersistenceTestNode indexed = PersistenceTestNode.in(directory)) {
+      route(indexed, mirroringRoute);
 
-      fails(write(indexed, "both", 1, "one"), IllegalStateException.class, "query-index");
-      fails(
-          indexed.shared().events().deleteTo("both", 1).toCompletableFuture(),
+      assertFails(write(indexed, "both", 1, "one"), IllegalStateException.class, "query-index");
+      assertFails(
+          indexed.shared().journalEventStorage().deleteTo("both", 1).toCompletableFuture(),
           IllegalStateException.class,
           "query-index");
-      fails(
-          indexed.shared().states().put("both", 1, "one", "").toCompletableFuture(),
+      assertFails(
+          indexed.shared().durableStateStorage().put("both", 1, "one", "").toCompletableFuture(),
           IllegalStateException.class,
           "query-index");
       await(write(indexed, "alone", 1, "one"));
     }
-    assertThat(both.batches).isEmpty();
+    assertThat(mirroringRoute.batches).isEmpty();
   }
 }

@@ -1,6 +1,6 @@
 package io.troupe.lsm.pekko;
 
-import static io.troupe.lsm.pekko.Pulled.await;
+import static io.troupe.lsm.pekko.StreamProbe.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,11 +32,13 @@ import scala.jdk.javaapi.FutureConverters;
 /** Tests Pekko's contract for a durable state store and its queries. */
 final class DurableStateContractTest {
   @TempDir Path directory;
-  private @Nullable Node started;
+  private @Nullable PersistenceTestNode started;
 
   @BeforeEach
   void start() {
-    started = Node.in(directory, "lsm-journal.query { page-size = 3, refresh-interval = 1h }");
+    started =
+        PersistenceTestNode.in(
+            directory, "lsm-journal.query { page-size = 3, refresh-interval = 1h }");
   }
 
   @AfterEach
@@ -44,7 +46,7 @@ final class DurableStateContractTest {
     node().close();
   }
 
-  private Node node() {
+  private PersistenceTestNode node() {
     return Objects.requireNonNull(started);
   }
 
@@ -62,14 +64,14 @@ final class DurableStateContractTest {
   }
 
   private <T> List<T> all(Source<T, NotUsed> source) {
-    return Pulled.all(source, node().system());
+    return StreamProbe.all(source, node().system());
   }
 
-  private static List<String> shown(List<DurableStateChange<Object>> changes) {
-    return changes.stream().map(DurableStateContractTest::shown).toList();
+  private static List<String> describe(List<DurableStateChange<Object>> changes) {
+    return changes.stream().map(DurableStateContractTest::describe).toList();
   }
 
-  private static String shown(DurableStateChange<Object> change) {
+  private static String describe(DurableStateChange<Object> change) {
     return switch (change) {
       case UpdatedDurableState<Object> u ->
           u.persistenceId() + "/" + u.revision() + "=" + u.value();
@@ -79,13 +81,13 @@ final class DurableStateContractTest {
   }
 
   @Test
-  void findsNothingThatWasNotWritten() {
+  void unknownIdHasNoState() {
     assertThat(get("a").value()).isEmpty();
     assertThat(get("a").revision()).isZero();
   }
 
   @Test
-  void keepsTheNewestOverARestart() {
+  void latestStateSurvivesRestart() {
     put("a", 1, "one", "");
     put("ab", 1, "other", "t");
     put("a", 2, "two", "");
@@ -100,7 +102,7 @@ final class DurableStateContractTest {
   }
 
   @Test
-  void revisionsGoOnAfterADelete() {
+  void revisionsContinueAfterDelete() {
     put("a", 1, "one", "t");
     await(store().deleteObject("a", 2));
     assertThat(get("a").value()).isEmpty();
@@ -118,12 +120,12 @@ final class DurableStateContractTest {
 
     for (long revision : new long[] {0, 1, 3}) {
       assertThat(store().upsertObject("a", revision, "bad", "").toCompletableFuture())
-          .failsWithin(Node.LIMIT)
+          .failsWithin(PersistenceTestNode.TIMEOUT)
           .withThrowableThat()
           .withCauseInstanceOf(IllegalStateException.class)
           .withMessageContaining("a has revision 1, cannot write revision " + revision);
       assertThat(store().deleteObject("a", revision).toCompletableFuture())
-          .failsWithin(Node.LIMIT)
+          .failsWithin(PersistenceTestNode.TIMEOUT)
           .withThrowableThat()
           .withCauseInstanceOf(DeleteRevisionException.class)
           .withMessageContaining("cannot delete revision " + revision);
@@ -132,7 +134,7 @@ final class DurableStateContractTest {
   }
 
   @Test
-  void ofManyThatWriteTheSameRevisionAtOnceOneWins() {
+  void onlyOneConcurrentWriterOfARevisionWins() {
     List<CompletionStage<?>> writes = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       writes.add(store().upsertObject("a", 1, "by " + i, ""));
@@ -150,7 +152,7 @@ final class DurableStateContractTest {
 
   @Test
   @SuppressWarnings("deprecation") // deprecated, but still supported
-  void forgetsAStateWithItsRevision() {
+  void deleteWithoutRevisionResetsRevision() {
     put("a", 1, "one", "t");
     put("a", 2, "two", "t");
 
@@ -163,7 +165,7 @@ final class DurableStateContractTest {
   }
 
   @Test
-  void serializesReferencesToActorsAndRefusesWhatItCannot() {
+  void serializesActorRefsAndRejectsUnserializableStates() {
     var payload = new RefSerializer.Payload(node().probe().ref());
     put("a", 1, payload, "");
 
@@ -175,7 +177,7 @@ final class DurableStateContractTest {
   }
 
   @Test
-  void theScalaSideIsTheSameStore() {
+  void scalaApiUsesSameStore() {
     put("a", 1, "one", "");
     LsmScalaDurableStateStore same =
         DurableStateStoreRegistry.get(node().system())
@@ -198,33 +200,33 @@ final class DurableStateContractTest {
     put("a2", 2, 102, "odd");
     await(store().deleteObject("a4", 2));
 
-    assertThat(shown(all(store().currentChanges("even", Offset.noOffset()))))
+    assertThat(describe(all(store().currentChanges("even", Offset.noOffset()))))
         .containsExactly("a6/1=6", "a0/2=100", "a4/2 deleted");
     List<DurableStateChange<Object>> odd = all(store().currentChanges("odd", Offset.noOffset()));
-    assertThat(shown(odd)).containsExactly("a1/1=1", "a3/1=3", "a5/1=5", "a7/1=7", "a2/2=102");
-    assertThat(shown(all(store().currentChanges("odd", odd.get(3).offset()))))
+    assertThat(describe(odd)).containsExactly("a1/1=1", "a3/1=3", "a5/1=5", "a7/1=7", "a2/2=102");
+    assertThat(describe(all(store().currentChanges("odd", odd.get(3).offset()))))
         .containsExactly("a2/2=102");
   }
 
   @Test
-  void changesGoOnWithWhatIsWritten() {
+  void liveChangesIncludeNewWrites() {
     put("a", 1, "one", "t");
-    var changes = Pulled.from(store().changes("t", Offset.noOffset()), node().system());
-    assertThat(shown(changes.next())).isEqualTo("a/1=one");
-    var second = changes.ask();
+    var changes = StreamProbe.from(store().changes("t", Offset.noOffset()), node().system());
+    assertThat(describe(changes.next())).isEqualTo("a/1=one");
+    var second = changes.pull();
 
     put("b", 1, "other", "not t");
     put("c", 1, "new", "t");
-    assertThat(await(second).map(DurableStateContractTest::shown)).contains("c/1=new");
-    var third = changes.ask();
+    assertThat(await(second).map(DurableStateContractTest::describe)).contains("c/1=new");
+    var third = changes.pull();
     await(store().deleteObject("a", 2));
 
-    assertThat(await(third).map(DurableStateContractTest::shown)).contains("a/2 deleted");
+    assertThat(await(third).map(DurableStateContractTest::describe)).contains("a/2 deleted");
     changes.cancel();
   }
 
   @Test
-  void slicesPartTheStatesOfAType() {
+  void slicesPartitionStatesOfAType() {
     for (int i = 0; i < 40; i++) {
       put("cart|" + 7919 * i, 1, i, "");
     }
@@ -250,21 +252,21 @@ final class DurableStateContractTest {
   }
 
   @Test
-  void offsetsAreNotUsedAgainAfterTheirStatesAreGone() {
+  void offsetsAreNotReusedAfterDeletion() {
     put("a", 1, "one", "t");
     put("b", 1, "two", "t");
     Offset offset = all(store().currentChanges("t", Offset.noOffset())).getLast().offset();
-    forget("a");
-    forget("b");
+    purge("a");
+    purge("b");
 
     node().restart();
     put("c", 1, "three", "t");
 
-    assertThat(shown(all(store().currentChanges("t", offset)))).containsExactly("c/1=three");
+    assertThat(describe(all(store().currentChanges("t", offset)))).containsExactly("c/1=three");
   }
 
   @SuppressWarnings("deprecation") // deprecated, but still supported
-  private void forget(String id) {
+  private void purge(String id) {
     await(store().deleteObject(id));
   }
 

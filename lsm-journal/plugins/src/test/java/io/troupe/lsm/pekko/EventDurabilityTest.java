@@ -67,7 +67,7 @@ final class EventDurabilityTest {
   }
 
   /** Performs a write and returns the number of log syncs. Each event is a string or a note. */
-  private long syncsOf(Node node, JournalProbe probe, List<?>... writes) {
+  private long syncsOf(PersistenceTestNode node, JournalProbe probe, List<?>... writes) {
     long before = node.store().stats().syncs();
     List<AtomicWrite> atomic =
         Arrays.stream(writes)
@@ -84,8 +84,8 @@ final class EventDurabilityTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"on", "off"})
-  void theStrictestOfTheEventsWrittenTogetherCounts(String indexed) {
-    try (Node node = Node.in(directory, NOTES.formatted(indexed))) {
+  void strictestDurabilityOfAWriteApplies(String indexed) {
+    try (PersistenceTestNode node = PersistenceTestNode.in(directory, NOTES.formatted(indexed))) {
       JournalProbe p = new JournalProbe(node, "p");
 
       assertThat(syncsOf(node, p, List.of("text"))).as("no RecordedEvent").isEqualTo(1);
@@ -118,8 +118,8 @@ final class EventDurabilityTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"on", "off"})
-  void whatIsNotSyncedSurvivesTheEndOfTheSystemAllTheSame(String indexed) {
-    try (Node node = Node.in(directory, NOTES.formatted(indexed))) {
+  void unsyncedEventsSurviveShutdown(String indexed) {
+    try (PersistenceTestNode node = PersistenceTestNode.in(directory, NOTES.formatted(indexed))) {
       syncsOf(node, new JournalProbe(node, "p"), notes(Durability.INTERVAL, Durability.OS));
       node.restart();
 

@@ -28,12 +28,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class JournalContractTest {
   private static final long MAX = Long.MAX_VALUE;
 
-  private static @Nullable Node started;
+  private static @Nullable PersistenceTestNode started;
   private @Nullable JournalProbe fresh;
 
   @BeforeAll
   static void start(@TempDir Path directory) {
-    started = Node.in(directory, "lsm-journal.journal.replay-filter.mode = off");
+    started = PersistenceTestNode.in(directory, "lsm-journal.journal.replay-filter.mode = off");
   }
 
   @AfterAll
@@ -56,7 +56,7 @@ final class JournalContractTest {
     }
   }
 
-  private static Node node() {
+  private static PersistenceTestNode node() {
     return Objects.requireNonNull(started);
   }
 
@@ -162,7 +162,9 @@ final class JournalContractTest {
     try (Cursor c =
         node()
             .store()
-            .cursor(node().store().index("journal.tags"), Keys.range("deleted", 0, MAX))) {
+            .cursor(
+                node().store().index("journal.tags"),
+                PersistenceKeyCodec.range("deleted", 0, MAX))) {
       int left = 0;
       while (c.next()) {
         left++;
@@ -172,7 +174,7 @@ final class JournalContractTest {
   }
 
   @Test
-  void rejectsWhatCannotBeSerializedAndNothingElse() {
+  void rejectsOnlyUnserializableEvents() {
     Object event = new Object();
     p().writeAll(
             List.of(
@@ -201,7 +203,7 @@ final class JournalContractTest {
   }
 
   @Test
-  void rejectsWhatIsTooLarge() {
+  void rejectsOversizedEventsAndTags() {
     p().writeAll(
             List.of(
                 atomic(p().event(6, "x".repeat(17 << 20))),
@@ -239,7 +241,7 @@ final class JournalContractTest {
   }
 
   @Test
-  void tagsAreNoPartOfTheEvent() {
+  void replayStripsTags() {
     p().writeAll(List.of(atomic(p().event(6, new Tagged("inner", Set.of("red"))))));
     p().expect(JournalProtocol.WriteMessageSuccess.class);
 
@@ -247,7 +249,7 @@ final class JournalContractTest {
   }
 
   @Test
-  void anAtomicWriteOfHundredsIsOne() {
+  void largeAtomicWriteIsOneBatch() {
     PersistentRepr[] events =
         IntStream.rangeClosed(6, 805)
             .mapToObj(n -> p().event(n, "e-" + n))
@@ -264,7 +266,7 @@ final class JournalContractTest {
   }
 
   @Test
-  void idsThatLookAlikeAreApart() {
+  void similarIdsAreIsolated() {
     String id = p().id;
     List<String> others =
         List.of(
@@ -331,7 +333,7 @@ final class JournalContractTest {
   }
 
   @Test
-  void aSecondWriterMayGoOnButNotReplace() {
+  void secondWriterMayAppendButNotOverwrite() {
     JournalProbe second = new JournalProbe(node(), p().id);
     second.write(6, 7);
 
@@ -348,7 +350,7 @@ final class JournalContractTest {
   }
 
   @Test
-  void ofTwoThatWriteTheSameNumberAtOnceOneWins() {
+  void onlyOneConcurrentWriterOfASequenceNumberWins() {
     List<JournalProbe> writers =
         IntStream.range(0, 8).mapToObj(i -> new JournalProbe(node(), p().id)).toList();
     for (JournalProbe writer : writers) {
@@ -366,7 +368,7 @@ final class JournalContractTest {
   }
 
   @Test
-  void whoRecoversSeesWhatWasUnderWay() {
+  void recoverySeesInFlightWrites() {
     p().send(List.of(atomic(p().event(6, "e-6"))));
 
     JournalProbe next = new JournalProbe(node(), p().id);

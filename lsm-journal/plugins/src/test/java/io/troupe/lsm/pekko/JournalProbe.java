@@ -26,15 +26,15 @@ final class JournalProbe {
   private final TestProbe probe;
   private final String writer;
 
-  JournalProbe(Node node, String id) {
+  JournalProbe(PersistenceTestNode node, String id) {
     this(node, id, UUID.randomUUID().toString());
   }
 
-  JournalProbe(Node node, String id, String writer) {
+  JournalProbe(PersistenceTestNode node, String id, String writer) {
     this(node, node.journal(), id, writer);
   }
 
-  JournalProbe(Node node, ActorRef journal, String id, String writer) {
+  JournalProbe(PersistenceTestNode node, ActorRef journal, String id, String writer) {
     this.id = id;
     this.journal = journal;
     this.probe = node.probe();
@@ -75,7 +75,8 @@ final class JournalProbe {
   }
 
   <T> T expect(Class<T> message) {
-    return probe.expectMsgClass(scala.jdk.javaapi.DurationConverters.toScala(Node.LIMIT), message);
+    return probe.expectMsgClass(
+        scala.jdk.javaapi.DurationConverters.toScala(PersistenceTestNode.TIMEOUT), message);
   }
 
   /** The result of a replay. */
@@ -94,7 +95,7 @@ final class JournalProbe {
   }
 
   Replay replay(long from, long to, long max) {
-    askReplay(from, to, max);
+    requestReplay(from, to, max);
     List<PersistentRepr> events = new ArrayList<>();
     while (true) {
       switch (expect(Object.class)) {
@@ -107,7 +108,7 @@ final class JournalProbe {
     }
   }
 
-  void askReplay(long from, long to, long max) {
+  void requestReplay(long from, long to, long max) {
     journal.tell(new JournalProtocol.ReplayMessages(from, to, max, id, probe.ref()), probe.ref());
   }
 

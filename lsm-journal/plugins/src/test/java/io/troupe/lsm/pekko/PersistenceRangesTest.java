@@ -14,7 +14,7 @@ import net.jqwik.api.constraints.LongRange;
 /** Checks that the ranges of different ids are disjoint, even if one id is a prefix of another. */
 final class PersistenceRangesTest {
   private static final List<String> PLAIN =
-      List.of(EventIndices.HIGHEST, EventIndices.DELETED, StateIndices.STATES);
+      List.of(EventIndices.HIGHEST, EventIndices.DELETED, DurableStateIndices.STATES);
 
   /** Generates short ids from a small alphabet that includes NUL, which is escaped. */
   @Provide
@@ -30,8 +30,8 @@ final class PersistenceRangesTest {
       @ForAll("ids") String owner,
       @ForAll("ids") String id,
       @ForAll @LongRange(min = 0) long number) {
-    byte[] numbered = Keys.numbered(id, number);
-    byte[] plain = Keys.plain(id);
+    byte[] numbered = PersistenceKeyCodec.numbered(id, number);
+    byte[] plain = PersistenceKeyCodec.plain(id);
 
     List<GroupRanges.Owned> one = PersistenceRanges.ofId(owner);
     List<GroupRanges.Owned> all = PersistenceRanges.ofPrefix(owner);

@@ -31,13 +31,14 @@ import org.junit.jupiter.api.io.TempDir;
 final class PluginConfigTest {
   @TempDir Path directory;
 
-  private static LsmReadJournal queries(Node node, String id) {
+  private static LsmReadJournal queries(PersistenceTestNode node, String id) {
     return PersistenceQuery.get(node.system()).getReadJournalFor(LsmReadJournal.class, id);
   }
 
   @Test
-  void aMissingDirectoryIsNamed() {
-    try (Node node = Node.in(directory, "lsm-journal.directory = \"\"")) {
+  void reportsMissingDirectorySetting() {
+    try (PersistenceTestNode node =
+        PersistenceTestNode.in(directory, "lsm-journal.directory = \"\"")) {
       assertThatThrownBy(node::store).hasMessageContaining("lsm-journal.directory is not set");
     }
   }
@@ -58,7 +59,7 @@ final class PluginConfigTest {
         }
         """
             .formatted(own, same);
-    try (Node node = Node.in(directory.resolve("common"), more)) {
+    try (PersistenceTestNode node = PersistenceTestNode.in(directory.resolve("common"), more)) {
       Persistence persistence = Persistence.get(node.system());
       ActorRef second = persistence.journalFor("second", ConfigFactory.empty());
       ActorRef third = persistence.journalFor("third", ConfigFactory.empty());
@@ -69,7 +70,7 @@ final class PluginConfigTest {
       assertThat(new JournalProbe(node, "p", "w").replay().highest()).isEqualTo(1);
       assertThat(new JournalProbe(node, third, "p", "w").replay().highest()).isEqualTo(3);
       assertThat(
-              Pulled.all(
+              StreamProbe.all(
                   queries(node, "second-query").currentEventsByPersistenceId("p", 1, 9),
                   node.system()))
           .hasSize(3);
@@ -79,26 +80,27 @@ final class PluginConfigTest {
 
   @Test
   void withoutTheIndexOnlyQueriesThatNeedItAreRefused() {
-    try (Node node =
-        Node.in(directory, "lsm-journal { query-index = off, query.refresh-interval = 1h }")) {
+    try (PersistenceTestNode node =
+        PersistenceTestNode.in(
+            directory, "lsm-journal { query-index = off, query.refresh-interval = 1h }")) {
       JournalProbe p = new JournalProbe(node, "p");
-      Pulled<EventEnvelope> live =
-          Pulled.from(
+      StreamProbe<EventEnvelope> live =
+          StreamProbe.from(
               queries(node, LsmReadJournal.IDENTIFIER).eventsByPersistenceId("p", 1, 9),
               node.system());
-      var first = live.ask();
+      var first = live.pull();
       p.writeAll(List.of(atomic(p.event(1, new Tagged("e", Set.of("red"))))));
 
-      assertThat(Pulled.await(first).map(EventEnvelope::event)).contains("e");
+      assertThat(StreamProbe.await(first).map(EventEnvelope::event)).contains("e");
       assertThatThrownBy(
               () ->
-                  Pulled.all(
+                  StreamProbe.all(
                       queries(node, LsmReadJournal.IDENTIFIER)
                           .currentEventsByTag("red", Offset.noOffset()),
                       node.system()))
           .hasStackTraceContaining("query-index is off");
       assertThat(
-              Pulled.all(
+              StreamProbe.all(
                   queries(node, LsmReadJournal.IDENTIFIER).currentPersistenceIds(), node.system()))
           .containsExactly("p");
       live.cancel();
@@ -106,9 +108,9 @@ final class PluginConfigTest {
   }
 
   @Test
-  void eventAdaptersWorkOnBothSides() {
-    try (Node node =
-        Node.in(
+  void eventAdaptersApplyToWritesAndReads() {
+    try (PersistenceTestNode node =
+        PersistenceTestNode.in(
             directory,
             """
             lsm-journal.journal {
@@ -121,7 +123,7 @@ final class PluginConfigTest {
 
       assertThat(p.replay().payloads()).containsExactly("e", "1 (v1)");
       assertThat(
-              Pulled.all(
+              StreamProbe.all(
                   queries(node, LsmReadJournal.IDENTIFIER)
                       .currentEventsByTag("adapted", Offset.noOffset()),
                   node.system()))
@@ -152,8 +154,8 @@ final class PluginConfigTest {
   }
 
   @Test
-  void anActorGoesOnAfterARejection() {
-    try (Node node = Node.in(directory)) {
+  void actorContinuesAfterRejection() {
+    try (PersistenceTestNode node = PersistenceTestNode.in(directory)) {
       TestProbe probe = node.probe();
       ActorRef actor = node.system().actorOf(Recorder.props(probe.ref()));
       probe.expectMsg("recovered []");
@@ -172,15 +174,15 @@ final class PluginConfigTest {
 
   /** A classic persistent actor that reports its recovery and writes to a listener. */
   private static final class Recorder extends AbstractPersistentActor {
-    private final ActorRef told;
+    private final ActorRef listener;
     private final List<Object> state = new ArrayList<>();
 
-    Recorder(ActorRef told) {
-      this.told = told;
+    Recorder(ActorRef listener) {
+      this.listener = listener;
     }
 
-    static Props props(ActorRef told) {
-      return Props.create(Recorder.class, () -> new Recorder(told));
+    static Props props(ActorRef listener) {
+      return Props.create(Recorder.class, () -> new Recorder(listener));
     }
 
     @Override
@@ -191,7 +193,7 @@ final class PluginConfigTest {
     @Override
     public Receive createReceiveRecover() {
       return receiveBuilder()
-          .match(RecoveryCompleted.class, done -> told.tell("recovered " + state, self()))
+          .match(RecoveryCompleted.class, done -> listener.tell("recovered " + state, self()))
           .matchAny(state::add)
           .build();
     }
@@ -201,26 +203,27 @@ final class PluginConfigTest {
       return receiveBuilder()
           .matchAny(
               event ->
-                  persist(event, e -> told.tell("persisted " + e + " " + lastSequenceNr(), self())))
+                  persist(
+                      event, e -> listener.tell("persisted " + e + " " + lastSequenceNr(), self())))
           .build();
     }
 
     @Override
     public void onPersistRejected(Throwable cause, Object event, long sequenceNr) {
-      told.tell("rejected " + sequenceNr, self());
+      listener.tell("rejected " + sequenceNr, self());
     }
   }
 
   @Test
   void publishesNothingOfARefusedBatch() {
-    try (Node node = Node.in(directory)) {
+    try (PersistenceTestNode node = PersistenceTestNode.in(directory)) {
       JournalProbe p = new JournalProbe(node, "p");
       p.send(List.of(atomic(p.event(1, "e"), p.event(2, new Object()))));
       p.expect(JournalProtocol.WriteMessagesSuccessful$.class);
       p.expect(JournalProtocol.WriteMessageRejected.class);
 
       assertThat(
-              Pulled.all(
+              StreamProbe.all(
                   queries(node, LsmReadJournal.IDENTIFIER).currentPersistenceIds(), node.system()))
           .isEmpty();
     }

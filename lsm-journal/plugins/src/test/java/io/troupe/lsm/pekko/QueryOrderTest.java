@@ -40,28 +40,29 @@ final class QueryOrderTest {
   private static final int WRITES = 150;
   private static final int IDS = 5;
 
-  private record Seen(long offset, String persistenceId, long sequenceNr) {}
+  private record ObservedEvent(long offset, String persistenceId, long sequenceNr) {}
 
-  private record Planned(String persistenceId, long sequenceNr, Set<String> tags) {}
+  private record PlannedEvent(String persistenceId, long sequenceNr, Set<String> tags) {}
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void readersSeeEachEventOnceInOneOrder(long seed, @TempDir Path directory) throws Exception {
     long run = Long.getLong("seed", seed);
-    List<List<List<Planned>>> plans = new ArrayList<>();
+    List<List<List<PlannedEvent>>> plans = new ArrayList<>();
     for (int w = 0; w < WRITERS; w++) {
       plans.add(plan(w, new Random(run * 31 + w)));
     }
-    Set<Planned> all = new HashSet<>();
+    Set<PlannedEvent> all = new HashSet<>();
     plans.forEach(plan -> plan.forEach(all::addAll));
 
-    try (Node node =
-            Node.in(directory, "lsm-journal.query { page-size = 7, refresh-interval = 1h }");
+    try (PersistenceTestNode node =
+            PersistenceTestNode.in(
+                directory, "lsm-journal.query { page-size = 7, refresh-interval = 1h }");
         ExecutorService threads = Executors.newCachedThreadPool()) {
       LsmReadJournal journal =
           PersistenceQuery.get(node.system())
               .getReadJournalFor(LsmReadJournal.class, LsmReadJournal.IDENTIFIER);
-      Map<String, Future<List<Seen>>> readers = new HashMap<>();
+      Map<String, Future<List<ObservedEvent>>> readers = new HashMap<>();
       for (String tag : List.of("t0", "t1", "t2")) {
         int expected = (int) all.stream().filter(p -> p.tags().contains(tag)).count();
         readers.put(
@@ -69,11 +70,11 @@ final class QueryOrderTest {
             threads.submit(
                 () -> follow(offset -> byTag(journal, tag, offset), expected, run, node)));
       }
-      Future<List<Seen>> slices =
+      Future<List<ObservedEvent>> slices =
           threads.submit(() -> follow(offset -> bySlices(journal, offset), all.size(), run, node));
       List<Future<?>> writers = new ArrayList<>();
-      for (List<List<Planned>> plan : plans) {
-        writers.add(threads.submit(() -> write(node.shared().events(), plan)));
+      for (List<List<PlannedEvent>> plan : plans) {
+        writers.add(threads.submit(() -> write(node.shared().journalEventStorage(), plan)));
       }
       for (Future<?> writer : writers) {
         writer.get(60, TimeUnit.SECONDS);
@@ -81,21 +82,21 @@ final class QueryOrderTest {
 
       check(slices.get(60, TimeUnit.SECONDS), all);
       for (var reader : readers.entrySet()) {
-        Set<Planned> tagged = new HashSet<>(all);
+        Set<PlannedEvent> tagged = new HashSet<>(all);
         tagged.removeIf(p -> !p.tags().contains(reader.getKey()));
-        List<Seen> seen = reader.getValue().get(60, TimeUnit.SECONDS);
+        List<ObservedEvent> seen = reader.getValue().get(60, TimeUnit.SECONDS);
         check(seen, tagged);
         assertThat(slices.get()).containsSubsequence(seen);
       }
     }
   }
 
-  private static List<List<Planned>> plan(int writer, Random random) {
+  private static List<List<PlannedEvent>> plan(int writer, Random random) {
     long[] next = new long[IDS];
-    List<List<Planned>> writes = new ArrayList<>();
+    List<List<PlannedEvent>> writes = new ArrayList<>();
     for (int i = 0; i < WRITES; i++) {
       int id = random.nextInt(IDS);
-      List<Planned> write = new ArrayList<>();
+      List<PlannedEvent> write = new ArrayList<>();
       for (int e = random.nextInt(3); e >= 0; e--) {
         Set<String> tags = new HashSet<>();
         for (String tag : List.of("t0", "t1", "t2")) {
@@ -103,7 +104,7 @@ final class QueryOrderTest {
             tags.add(tag);
           }
         }
-        write.add(new Planned("order|" + writer + "-" + id, ++next[id], tags));
+        write.add(new PlannedEvent("order|" + writer + "-" + id, ++next[id], tags));
       }
       writes.add(write);
     }
@@ -111,9 +112,10 @@ final class QueryOrderTest {
   }
 
   /** Executes a plan, pipelining the writes of different entities. */
-  private static void write(Events events, List<List<Planned>> plan) {
-    List<CompletionStage<?>> underWay = new ArrayList<>();
-    for (List<Planned> write : plan) {
+  private static void write(
+      JournalEventStorage journalEventStorage, List<List<PlannedEvent>> plan) {
+    List<CompletionStage<?>> inFlight = new ArrayList<>();
+    for (List<PlannedEvent> write : plan) {
       PersistentRepr[] reprs =
           write.stream()
               .map(
@@ -130,45 +132,55 @@ final class QueryOrderTest {
                           scala.Option.empty()))
               .toArray(PersistentRepr[]::new);
       AtomicWrite atomic = JournalProbe.atomic(reprs);
-      underWay.add(events.write(List.of(atomic)));
-      if (underWay.size() == 10) {
-        underWay.forEach(Pulled::await);
-        underWay.clear();
+      inFlight.add(journalEventStorage.write(List.of(atomic)));
+      if (inFlight.size() == 10) {
+        inFlight.forEach(StreamProbe::await);
+        inFlight.clear();
       }
     }
-    underWay.forEach(Pulled::await);
+    inFlight.forEach(StreamProbe::await);
   }
 
   /** Reads {@code expected} events, cancelling and resuming the stream at random. */
-  private static List<Seen> follow(
-      Function<Offset, Source<Seen, NotUsed>> query, int expected, long seed, Node node) {
+  private static List<ObservedEvent> follow(
+      Function<Offset, Source<ObservedEvent, NotUsed>> query,
+      int expected,
+      long seed,
+      PersistenceTestNode node) {
     Random random = new Random(seed);
-    List<Seen> seen = new ArrayList<>();
+    List<ObservedEvent> seen = new ArrayList<>();
     while (seen.size() < expected) {
       Offset from = seen.isEmpty() ? Offset.noOffset() : Offset.sequence(seen.getLast().offset());
-      Pulled<Seen> stream = Pulled.from(query.apply(from), node.system());
+      StreamProbe<ObservedEvent> stream = StreamProbe.from(query.apply(from), node.system());
       seen.addAll(stream.next(Math.min(expected - seen.size(), 1 + random.nextInt(200))));
       stream.cancel();
     }
     return seen;
   }
 
-  private static Source<Seen, NotUsed> byTag(LsmReadJournal journal, String tag, Offset offset) {
+  private static Source<ObservedEvent, NotUsed> byTag(
+      LsmReadJournal journal, String tag, Offset offset) {
     return journal
         .eventsByTag(tag, offset)
-        .map(e -> new Seen(((Sequence) e.offset()).value(), e.persistenceId(), e.sequenceNr()));
+        .map(
+            e ->
+                new ObservedEvent(
+                    ((Sequence) e.offset()).value(), e.persistenceId(), e.sequenceNr()));
   }
 
-  private static Source<Seen, NotUsed> bySlices(LsmReadJournal journal, Offset offset) {
+  private static Source<ObservedEvent, NotUsed> bySlices(LsmReadJournal journal, Offset offset) {
     return journal
         .<String>eventsBySlices("order", 0, 1023, offset)
-        .map(e -> new Seen(((Sequence) e.offset()).value(), e.persistenceId(), e.sequenceNr()));
+        .map(
+            e ->
+                new ObservedEvent(
+                    ((Sequence) e.offset()).value(), e.persistenceId(), e.sequenceNr()));
   }
 
-  private static void check(List<Seen> seen, Set<Planned> expected) {
-    assertThat(seen).extracting(Seen::offset).isSorted().doesNotHaveDuplicates();
+  private static void check(List<ObservedEvent> seen, Set<PlannedEvent> expected) {
+    assertThat(seen).extracting(ObservedEvent::offset).isSorted().doesNotHaveDuplicates();
     Map<String, Long> last = new HashMap<>();
-    for (Seen s : seen) {
+    for (ObservedEvent s : seen) {
       Long before = last.put(s.persistenceId(), s.sequenceNr());
       assertThat(before == null || before < s.sequenceNr()).as("%s", s).isTrue();
     }

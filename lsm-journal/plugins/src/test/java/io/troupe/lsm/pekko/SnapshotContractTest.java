@@ -33,14 +33,14 @@ import scala.jdk.javaapi.OptionConverters;
 final class SnapshotContractTest {
   private static final long MAX = Long.MAX_VALUE;
 
-  private static @Nullable Node started;
-  private @Nullable TestProbe asking;
+  private static @Nullable PersistenceTestNode started;
+  private @Nullable TestProbe replyProbe;
   private String id = "";
   private final List<SnapshotMetadata> saved = new ArrayList<>();
 
   @BeforeAll
   static void start(@TempDir Path directory) {
-    started = Node.in(directory);
+    started = PersistenceTestNode.in(directory);
   }
 
   @AfterAll
@@ -50,29 +50,31 @@ final class SnapshotContractTest {
 
   @BeforeEach
   void saveFive(TestInfo test) {
-    asking = node().probe();
+    replyProbe = node().probe();
     id = test.getDisplayName();
     // Save directly, because the plugin actor would replace the timestamp with the current time.
     var config = node().system().settings().config().getConfig("lsm-journal.snapshot-store");
-    Snapshots snapshots = LsmStores.get(node().system()).shared(config).snapshots();
+    EntitySnapshotStorage entitySnapshotStorage =
+        LsmStores.get(node().system()).shared(config).entitySnapshotStorage();
     for (int n = 11; n <= 15; n++) {
       SnapshotMetadata metadata = new SnapshotMetadata(id, n, 1000 + n);
-      Pulled.await(snapshots.save(metadata, "s-" + n));
+      StreamProbe.await(entitySnapshotStorage.save(metadata, "s-" + n));
       saved.add(metadata);
     }
   }
 
-  private static Node node() {
+  private static PersistenceTestNode node() {
     return Objects.requireNonNull(started);
   }
 
   private TestProbe probe() {
-    return Objects.requireNonNull(asking);
+    return Objects.requireNonNull(replyProbe);
   }
 
-  private <T> T ask(Object message, Class<T> answer) {
+  private <T> T ask(Object message, Class<T> replyType) {
     node().snapshots().tell(message, probe().ref());
-    return probe().expectMsgClass(DurationConverters.toScala(Node.LIMIT), answer);
+    return probe()
+        .expectMsgClass(DurationConverters.toScala(PersistenceTestNode.TIMEOUT), replyType);
   }
 
   private SnapshotMetadata save(SnapshotMetadata metadata, Object snapshot) {
@@ -102,7 +104,7 @@ final class SnapshotContractTest {
   }
 
   @Test
-  void hasNothingOfOthers() {
+  void loadsNothingForOtherIds() {
     for (String other : List.of(id + "x", id.substring(1), "x")) {
       assertThat(load(other, SnapshotSelectionCriteria.latest(), MAX)).isEmpty();
     }
@@ -144,7 +146,7 @@ final class SnapshotContractTest {
   }
 
   @Test
-  void doesNotDeleteAnotherOfThatNumber() {
+  void keepsSnapshotWithDifferentTimestamp() {
     ask(
         new SnapshotProtocol.DeleteSnapshot(new SnapshotMetadata(id, 13, 999)),
         DeleteSnapshotSuccess.class);
@@ -175,7 +177,9 @@ final class SnapshotContractTest {
               probe().ref());
     }
     for (int n = 100; n < 2_200; n++) {
-      probe().expectMsgClass(DurationConverters.toScala(Node.LIMIT), SaveSnapshotSuccess.class);
+      probe()
+          .expectMsgClass(
+              DurationConverters.toScala(PersistenceTestNode.TIMEOUT), SaveSnapshotSuccess.class);
     }
 
     ask(new SnapshotProtocol.DeleteSnapshots(id, upTo(2_198, MAX)), DeleteSnapshotsSuccess.class);

@@ -22,9 +22,9 @@ public final class TextSerializer extends SerializerWithStringManifest {
   public byte[] toBinary(Object o) {
     String text =
         switch (o) {
-          case Ledger.Added a -> a.text();
-          case Ledger.Total t -> Integer.toString(t.events());
-          case Counter.Count c -> Integer.toString(c.value());
+          case EventSourcedLedgerEntity.Added a -> a.text();
+          case EventSourcedLedgerEntity.Total t -> Integer.toString(t.events());
+          case DurableCounterEntity.Count c -> Integer.toString(c.value());
           default -> throw new IllegalArgumentException("what is " + o);
         };
     if (text.equals("unserializable")) {
@@ -37,9 +37,9 @@ public final class TextSerializer extends SerializerWithStringManifest {
   public Object fromBinary(byte[] bytes, String manifest) {
     String text = new String(bytes, StandardCharsets.UTF_8);
     return switch (manifest) {
-      case "Added" -> new Ledger.Added(text);
-      case "Total" -> new Ledger.Total(Integer.parseInt(text));
-      case "Count" -> new Counter.Count(Integer.parseInt(text));
+      case "Added" -> new EventSourcedLedgerEntity.Added(text);
+      case "Total" -> new EventSourcedLedgerEntity.Total(Integer.parseInt(text));
+      case "Count" -> new DurableCounterEntity.Count(Integer.parseInt(text));
       default -> throw new IllegalArgumentException("what is " + manifest);
     };
   }

@@ -1,7 +1,7 @@
 package io.troupe.node.login.certificate;
 
 import com.typesafe.config.Config;
-import io.troupe.actors.security.Key;
+import io.troupe.actors.security.TlsCredentials;
 import io.troupe.node.login.Authentication;
 import io.troupe.node.login.Issuers;
 import io.troupe.node.login.LoginSettings;
@@ -24,7 +24,8 @@ public final class CertificateAuthentication implements Authentication {
 
   @Override
   public Check open(Config config) throws IOException {
-    NameField field = NameField.parse(LoginSettings.required(config, "certificate.name"));
+    CertificateNameField field =
+        CertificateNameField.parse(LoginSettings.required(config, "certificate.name"));
     Path file = Path.of(LoginSettings.required(config, "certificate.authorities"));
     var unused = Issuers.read(file);
     // Reread the file for each login, so that a new CRL takes effect immediately.
@@ -35,9 +36,9 @@ public final class CertificateAuthentication implements Authentication {
   }
 
   private static Verdict check(
-      List<X509Certificate> chain, Issuers issuers, NameField field, Instant now) {
+      List<X509Certificate> chain, Issuers issuers, CertificateNameField field, Instant now) {
     X509Certificate own = chain.getFirst();
-    Optional<String> invalid = Key.whyInvalid(own, now);
+    Optional<String> invalid = TlsCredentials.validityError(own, now);
     if (invalid.isPresent()) {
       return new Verdict.Refused("the certificate " + invalid.get());
     }

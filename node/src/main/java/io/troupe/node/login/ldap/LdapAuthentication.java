@@ -17,22 +17,24 @@ public final class LdapAuthentication implements Authentication {
 
   @Override
   public Check open(Config config) throws IOException {
-    LdapServer server = new LdapServer(config);
+    LdapClient server = new LdapClient(config);
     return (proof, now) ->
-        proof instanceof Proof.Password said ? check(server, said, now) : new Verdict.OtherKind();
+        proof instanceof Proof.Password credential
+            ? check(server, credential, now)
+            : new Verdict.OtherKind();
   }
 
-  private static Verdict check(LdapServer server, Proof.Password said, Instant now)
+  private static Verdict check(LdapClient server, Proof.Password credential, Instant now)
       throws IOException {
-    Optional<LdapEntry> entry = server.user(said.user());
+    Optional<LdapEntry> entry = server.user(credential.user());
     if (entry.isEmpty()) {
       return new Verdict.Refused("no such user in LDAP");
     }
     if (entry.get().isExpired(now)) {
       return new Verdict.Refused("the account " + entry.get().dn() + " has expired (shadowExpire)");
     }
-    return server.binds(entry.get(), said.password())
-        ? new Verdict.Proven(said.user())
+    return server.canBind(entry.get(), credential.password())
+        ? new Verdict.Proven(credential.user())
         : new Verdict.Refused("LDAP rejected the password for " + entry.get().dn());
   }
 }

@@ -21,11 +21,11 @@ public final class OpenIdAuthentication implements Authentication {
             LoginSettings.SECTION + ".openid.issuer",
             LoginSettings.required(config, "openid.issuer"),
             "http");
-    return new TokenCheck(
+    return new OpenIdTokenValidator(
         issuer.toString(),
         LoginSettings.required(config, "openid.audience"),
         LoginSettings.names(config, "openid.clients"),
         LoginSettings.required(config, "openid.claim"),
-        new ProviderKeys(issuer, Servers.tls(config)));
+        new OpenIdSigningKeyCache(issuer, Servers.tls(config)));
   }
 }

@@ -67,11 +67,12 @@ public final class Follow<T> extends GraphStage<SourceShape<T>> {
   }
 
   private final class Logic extends TimerGraphStageLogic {
-    private final Pages<T> opened = pages.get();
+    private final Pages<T> reader = pages.get();
     private final ArrayDeque<T> page = new ArrayDeque<>();
     private final AtomicBoolean signalled = new AtomicBoolean();
-    private final AsyncCallback<NotUsed> wake = createAsyncCallback(x -> woken());
-    private final AsyncCallback<NotUsed> again = createAsyncCallback(x -> readIfAsked());
+    private final AsyncCallback<NotUsed> wake = createAsyncCallback(x -> onWakeUp());
+    private final AsyncCallback<NotUsed> continueReading =
+        createAsyncCallback(x -> emitIfDemanded());
     private final Runnable signal = this::signal;
     private long position = start;
     private Page.Then then = Page.Then.READ_ON;
@@ -83,7 +84,7 @@ public final class Follow<T> extends GraphStage<SourceShape<T>> {
           new AbstractOutHandler() {
             @Override
             public void onPull() {
-              handOn();
+              emitNext();
             }
           });
     }
@@ -104,7 +105,7 @@ public final class Follow<T> extends GraphStage<SourceShape<T>> {
 
     @Override
     public void onTimer(Object key) {
-      woken();
+      onWakeUp();
     }
 
     /** Coalesces signals into one wake-up. Called on the committing thread. */
@@ -114,23 +115,23 @@ public final class Follow<T> extends GraphStage<SourceShape<T>> {
       }
     }
 
-    private void woken() {
+    private void onWakeUp() {
       signalled.set(false);
       if (then == Page.Then.WAIT) {
         then = Page.Then.READ_ON;
-        readIfAsked();
+        emitIfDemanded();
       }
     }
 
-    private void readIfAsked() {
+    private void emitIfDemanded() {
       if (isAvailable(out)) {
-        handOn();
+        emitNext();
       }
     }
 
-    private void handOn() {
+    private void emitNext() {
       if (page.isEmpty() && then == Page.Then.READ_ON) {
-        Page<T> next = opened.read(position);
+        Page<T> next = reader.read(position);
         page.addAll(next.elements());
         position = next.position();
         then = next.then();
@@ -144,7 +145,7 @@ public final class Follow<T> extends GraphStage<SourceShape<T>> {
       } else if (element == null && then == Page.Then.READ_ON) {
         // The page had no matches. Yield before reading on, so that a cancellation can be
         // processed.
-        again.invoke(NotUsed.getInstance());
+        continueReading.invoke(NotUsed.getInstance());
       }
     }
 

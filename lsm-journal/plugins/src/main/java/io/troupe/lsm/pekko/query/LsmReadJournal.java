@@ -61,7 +61,7 @@ public final class LsmReadJournal
 
   private final Persistence persistence;
   private final EventLog log;
-  private final Envelopes envelopes;
+  private final EventEnvelopeFactory eventEnvelopeFactory;
   private final FollowSettings streams;
   private final Executor blocking;
 
@@ -71,7 +71,7 @@ public final class LsmReadJournal
     String dispatcher = all.getString("lsm-journal.read-dispatcher");
     this.persistence = Persistence.get(system);
     this.log = LsmStores.get(system).eventLog(all.getConfig(journal));
-    this.envelopes = new Envelopes(persistence.adaptersFor(journal));
+    this.eventEnvelopeFactory = new EventEnvelopeFactory(persistence.adaptersFor(journal));
     this.streams = FollowSettings.of(config, dispatcher);
     this.blocking = system.dispatchers().lookup(dispatcher);
   }
@@ -90,7 +90,7 @@ public final class LsmReadJournal
             Math.max(0, from - 1),
             log.signals(),
             new Topic.OfId(id))
-        .mapConcat(e -> envelopes.of(e, Offset.sequence(e.sequenceNr())));
+        .mapConcat(e -> eventEnvelopeFactory.of(e, Offset.sequence(e.sequenceNr())));
   }
 
   /**
@@ -102,7 +102,7 @@ public final class LsmReadJournal
       String id, long from, long to) {
     return streams
         .current(() -> log.byId(id, to, streams.pageSize(), false), Math.max(0, from - 1))
-        .mapConcat(e -> envelopes.of(e, Offset.sequence(e.sequenceNr())));
+        .mapConcat(e -> eventEnvelopeFactory.of(e, Offset.sequence(e.sequenceNr())));
   }
 
   /** Returns the highest sequence number ever written, even if its event was deleted. */
@@ -143,14 +143,14 @@ public final class LsmReadJournal
             Positions.of(offset),
             log.signals(),
             new Topic.OfTag(tag))
-        .mapConcat(e -> envelopes.of(e, Offset.sequence(e.ordinal())));
+        .mapConcat(e -> eventEnvelopeFactory.of(e, Offset.sequence(e.ordinal())));
   }
 
   @Override
   public Source<EventEnvelope, NotUsed> currentEventsByTag(String tag, Offset offset) {
     return streams
         .current(() -> log.byTag(tag, streams.pageSize(), false), Positions.of(offset))
-        .mapConcat(e -> envelopes.of(e, Offset.sequence(e.ordinal())));
+        .mapConcat(e -> eventEnvelopeFactory.of(e, Offset.sequence(e.ordinal())));
   }
 
   /**
@@ -168,7 +168,7 @@ public final class LsmReadJournal
             Positions.of(offset),
             log.signals(),
             new Topic.Anything())
-        .mapConcat(envelopes::typed);
+        .mapConcat(eventEnvelopeFactory::typed);
   }
 
   @Override
@@ -179,7 +179,7 @@ public final class LsmReadJournal
         .current(
             () -> log.bySlices(entityType, min, max, streams.pageSize(), false),
             Positions.of(offset))
-        .mapConcat(envelopes::typed);
+        .mapConcat(eventEnvelopeFactory::typed);
   }
 
   @Override
@@ -205,7 +205,7 @@ public final class LsmReadJournal
     return read(
         () ->
             log.event(id, sequenceNr)
-                .flatMap(e -> envelopes.<E>typed(e).stream().findFirst())
+                .flatMap(e -> eventEnvelopeFactory.<E>typed(e).stream().findFirst())
                 .orElseThrow(
                     () -> new NoSuchElementException("no event " + id + "/" + sequenceNr)));
   }

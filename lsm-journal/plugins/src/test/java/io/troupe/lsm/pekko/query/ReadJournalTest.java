@@ -1,11 +1,11 @@
 package io.troupe.lsm.pekko.query;
 
-import static io.troupe.lsm.pekko.Pulled.await;
+import static io.troupe.lsm.pekko.StreamProbe.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.lsm.pekko.Node;
-import io.troupe.lsm.pekko.Pulled;
+import io.troupe.lsm.pekko.PersistenceTestNode;
+import io.troupe.lsm.pekko.StreamProbe;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,12 +36,14 @@ final class ReadJournalTest {
   private static final long MAX = Long.MAX_VALUE;
 
   @TempDir Path directory;
-  private @Nullable Node started;
-  private final Map<String, ActorRef<Clerk.Write>> clerks = new HashMap<>();
+  private @Nullable PersistenceTestNode started;
+  private final Map<String, ActorRef<TaggedTextEntity.Write>> entities = new HashMap<>();
 
   @BeforeEach
   void start() {
-    started = Node.in(directory, "lsm-journal.query { page-size = 3, refresh-interval = 1h }");
+    started =
+        PersistenceTestNode.in(
+            directory, "lsm-journal.query { page-size = 3, refresh-interval = 1h }");
   }
 
   @AfterEach
@@ -49,12 +51,12 @@ final class ReadJournalTest {
     node().close();
   }
 
-  private Node node() {
+  private PersistenceTestNode node() {
     return Objects.requireNonNull(started);
   }
 
   private void restart() {
-    clerks.clear();
+    entities.clear();
     node().restart();
   }
 
@@ -66,13 +68,13 @@ final class ReadJournalTest {
   /** Persists texts and awaits the replies. */
   private void write(String id, String... texts) {
     TestProbe<Integer> probe = TestProbe.create(Integer.class, Adapter.toTyped(node().system()));
-    ActorRef<Clerk.Write> clerk =
-        clerks.computeIfAbsent(
-            id, i -> Adapter.spawnAnonymous(node().system(), Clerk.create("clerk", i)));
+    ActorRef<TaggedTextEntity.Write> entity =
+        entities.computeIfAbsent(
+            id, i -> Adapter.spawnAnonymous(node().system(), TaggedTextEntity.create("clerk", i)));
     for (String text : texts) {
-      clerk.tell(new Clerk.Write(text, probe.ref()));
+      entity.tell(new TaggedTextEntity.Write(text, probe.ref()));
     }
-    probe.receiveSeveralMessages(texts.length, Node.LIMIT);
+    probe.receiveSeveralMessages(texts.length, PersistenceTestNode.TIMEOUT);
     probe.stop();
   }
 
@@ -85,11 +87,11 @@ final class ReadJournalTest {
   }
 
   private <T> List<T> all(Source<T, NotUsed> source) {
-    return Pulled.all(source, node().system());
+    return StreamProbe.all(source, node().system());
   }
 
-  private <T> Pulled<T> pulled(Source<T, NotUsed> source) {
-    return Pulled.from(source, node().system());
+  private <T> StreamProbe<T> probeOf(Source<T, NotUsed> source) {
+    return StreamProbe.from(source, node().system());
   }
 
   private static List<Object> events(List<EventEnvelope> envelopes) {
@@ -121,10 +123,10 @@ final class ReadJournalTest {
   }
 
   @Test
-  void currentEventsEndWithWhatThereWasAtTheStart() {
+  void currentEventsExcludeLaterWrites() {
     write("a", texts("e", 1, 5));
-    Pulled<EventEnvelope> events =
-        pulled(journal().currentEventsByPersistenceId("clerk|a", 1, MAX));
+    StreamProbe<EventEnvelope> events =
+        probeOf(journal().currentEventsByPersistenceId("clerk|a", 1, MAX));
     assertThat(events.next().event()).isEqualTo("e1");
 
     write("a", texts("e", 6, 40));
@@ -136,11 +138,11 @@ final class ReadJournalTest {
   }
 
   @Test
-  void liveEventsOfAnIdGoOnAndEndAtTheUpperBound() {
+  void liveEventsContinueUntilUpperBound() {
     write("a", texts("e", 1, 4));
-    Pulled<EventEnvelope> events = pulled(journal().eventsByPersistenceId("clerk|a", 2, 7));
+    StreamProbe<EventEnvelope> events = probeOf(journal().eventsByPersistenceId("clerk|a", 2, 7));
     assertThat(events(events.next(3))).containsExactly("e2", "e3", "e4");
-    var next = events.ask();
+    var next = events.pull();
 
     write("b", "not this");
     write("a", texts("e", 5, 9));
@@ -166,7 +168,7 @@ final class ReadJournalTest {
   }
 
   @Test
-  void offsetsAreNotUsedAgainAfterTheirEventsAreGone() {
+  void offsetsAreNotReusedAfterDeletion() {
     write("a", texts("red:", 1, 6));
     Offset last = all(journal().currentEventsByTag("red", Offset.noOffset())).getLast().offset();
     delete("a", MAX);
@@ -178,7 +180,7 @@ final class ReadJournalTest {
   }
 
   @Test
-  void eventsByTagGoOnBehindTheirOffset() {
+  void eventsByTagResumeAfterOffset() {
     write("a", "red:1", "blue:1", "red:2");
     write("b", "none", "red:3", "redder:1", "red:4");
 
@@ -196,15 +198,16 @@ final class ReadJournalTest {
   @Test
   void liveEventsByTagSurviveARestartWithoutGapOrDuplicate() {
     write("a", texts("red:", 1, 5));
-    Pulled<EventEnvelope> before = pulled(journal().eventsByTag("red", Offset.noOffset()));
+    StreamProbe<EventEnvelope> before = probeOf(journal().eventsByTag("red", Offset.noOffset()));
     List<EventEnvelope> seen = new ArrayList<>(before.next(4));
     before.cancel();
 
     restart();
     write("a", texts("red:", 6, 8));
-    Pulled<EventEnvelope> after = pulled(journal().eventsByTag("red", seen.getLast().offset()));
+    StreamProbe<EventEnvelope> after =
+        probeOf(journal().eventsByTag("red", seen.getLast().offset()));
     seen.addAll(after.next(4));
-    var next = after.ask();
+    var next = after.pull();
     write("b", "blue:1", "red:9");
     seen.add(await(next).orElseThrow());
 
@@ -213,7 +216,7 @@ final class ReadJournalTest {
   }
 
   @Test
-  void slicesPartTheEventsOfAType() {
+  void slicesPartitionEventsOfAType() {
     for (int i = 0; i < 30; i++) {
       write("c" + i, "x" + i, "y" + i);
     }
@@ -244,9 +247,9 @@ final class ReadJournalTest {
   void persistenceIdsAreListedAndFollowed() {
     write("b", "1");
     write("a", "1", "2");
-    Pulled<String> ids = pulled(journal().persistenceIds());
+    StreamProbe<String> ids = probeOf(journal().persistenceIds());
     assertThat(ids.next(2)).containsExactly("clerk|b", "clerk|a");
-    var next = ids.ask();
+    var next = ids.pull();
 
     write("a", "3");
     write("c", "1");
@@ -280,7 +283,7 @@ final class ReadJournalTest {
   }
 
   @Test
-  void theScalaSideIsTheSameJournal() {
+  void scalaApiUsesSameJournal() {
     write("a", "red:1");
     LsmScalaReadJournal scala =
         PersistenceQuery.get(node().system()).readJournalFor(LsmReadJournal.IDENTIFIER);

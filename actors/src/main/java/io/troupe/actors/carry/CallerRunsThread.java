@@ -1,0 +1,205 @@
+package io.troupe.actors.carry;
+
+import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A thread that sequentially runs the tasks that it submits to caller-runs dispatchers ({@link
+ * CarriedExecutor}), instead of waking pool threads. It continues after its own request has been
+ * answered, because an actor that moved to a pool would process the next request there too. After a
+ * time limit, the remaining tasks go to the pools.
+ *
+ * <p>A blocking step, such as a log sync, runs only when no task is queued, so it delays no other
+ * work.
+ */
+public final class CallerRunsThread extends Thread {
+  /** A create needs about ten tasks. Tasks beyond this limit go to their pool. */
+  static final int MAX_TASKS = 64;
+
+  /** Time limit after which the pools take over. A blocking step may exceed it. */
+  static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+  private record Task(Runnable task, Executor pool) {}
+
+  private record BlockingStep(Runnable inline, Runnable fallback) {}
+
+  private final ArrayDeque<Task> tasks = new ArrayDeque<>();
+  private final LongSupplier nanoClock;
+  private final boolean mayBlock;
+  private boolean runsDiskActors = true;
+  private boolean isDiskPoolThread;
+  private @Nullable BlockingStep blockingStep;
+  private boolean runningInline;
+
+  public CallerRunsThread(Runnable run, String name) {
+    this(run, name, true);
+  }
+
+  /**
+   * Creates a thread for a caller that may receive further requests at any time.
+   *
+   * @param mayBlock whether the thread also runs blocking steps, which delay those requests
+   */
+  public CallerRunsThread(Runnable run, String name, boolean mayBlock) {
+    this(run, name, mayBlock, System::nanoTime);
+  }
+
+  CallerRunsThread(Runnable run, String name, boolean mayBlock, LongSupplier nanoClock) {
+    super(run, name);
+    this.mayBlock = mayBlock;
+    this.nanoClock = nanoClock;
+  }
+
+  /**
+   * Creates a thread that must never wait for a disk, such as a network poller. It runs no blocking
+   * steps, and leaves the actors of a disk dispatcher to their pool.
+   */
+  public static CallerRunsThread forPoller(Runnable run, String name) {
+    CallerRunsThread thread = new CallerRunsThread(run, name, false);
+    thread.runsDiskActors = false;
+    return thread;
+  }
+
+  /**
+   * Creates a thread of a disk dispatcher's pool. Only such a thread runs disk reads inline. It
+   * runs no actors of other dispatchers, because a hung disk would stop them too.
+   */
+  static CallerRunsThread forDiskPool(Runnable run, String name) {
+    CallerRunsThread thread = new CallerRunsThread(run, name);
+    thread.isDiskPoolThread = true;
+    return thread;
+  }
+
+  /**
+   * Runs an action, and also the tasks that it submits if the current thread can enter inline mode.
+   */
+  public static void runInlineIfPossible(Runnable action) {
+    if (Thread.currentThread() instanceof CallerRunsThread t && !t.runningInline) {
+      t.runInline(action);
+    } else {
+      action.run();
+    }
+  }
+
+  /** Runs an action and the tasks that it submits. Must be called on this thread. */
+  public void runInline(Runnable action) {
+    if (Thread.currentThread() != this || runningInline) {
+      throw new IllegalStateException(
+          "inline mode must be entered on its own thread, and cannot nest");
+    }
+    runningInline = true;
+    try {
+      action.run();
+      runTasks();
+    } finally {
+      runningInline = false;
+      offloadToPools();
+    }
+  }
+
+  private void runTasks() {
+    long begun = nanoClock.getAsLong();
+    for (int n = 0; n < MAX_TASKS; n++) {
+      Task next = tasks.poll();
+      if (next != null) {
+        run(next);
+      } else if (blockingStep != null) {
+        BlockingStep step = blockingStep;
+        blockingStep = null;
+        step.inline().run();
+      } else {
+        return;
+      }
+      if (nanoClock.getAsLong() - begun > MAX_NANOS) {
+        return;
+      }
+    }
+  }
+
+  private static void run(Task task) {
+    try {
+      task.task().run();
+    } catch (Throwable t) {
+      // Rethrow in the pool, which has the exception handler.
+      task.pool()
+          .execute(
+              () -> {
+                throw t;
+              });
+    }
+  }
+
+  /**
+   * Moves the current thread's queued tasks to their pools. Call it before blocking, since the
+   * thread might otherwise wait for one of those tasks.
+   */
+  public static void beforeWaiting() {
+    if (Thread.currentThread() instanceof CallerRunsThread t && t.runningInline) {
+      t.offloadToPools();
+    }
+  }
+
+  private void offloadToPools() {
+    if (blockingStep != null) {
+      BlockingStep step = blockingStep;
+      blockingStep = null;
+      step.fallback().run();
+    }
+    for (Task t = tasks.poll(); t != null; t = tasks.poll()) {
+      t.pool().execute(t.task());
+    }
+  }
+
+  /** Queues a task on the current thread if it is in inline mode; returns whether it was queued. */
+  public static boolean tryEnqueue(Runnable task, Executor pool) {
+    return Thread.currentThread() instanceof CallerRunsThread t
+        && !t.isDiskPoolThread
+        && t.add(task, pool);
+  }
+
+  private boolean add(Runnable task, Executor pool) {
+    return runningInline && tasks.size() < MAX_TASKS && tasks.add(new Task(task, pool));
+  }
+
+  /** As {@link #tryEnqueue}, for an actor that may wait for a disk. */
+  static boolean tryEnqueueDiskActor(Runnable mailbox, Executor pool) {
+    return Thread.currentThread() instanceof CallerRunsThread t
+        && t.runsDiskActors
+        && t.add(mailbox, pool);
+  }
+
+  /**
+   * Runs a disk read as the current thread's blocking step if possible, and otherwise in the pool.
+   */
+  public static void readInlineOrInPool(Runnable read, Executor pool) {
+    Runnable inPool = () -> pool.execute(read);
+    if (!(Thread.currentThread() instanceof CallerRunsThread t
+        && t.isDiskPoolThread
+        && tryEnqueueBlocking(read, inPool))) {
+      inPool.run();
+    }
+  }
+
+  /**
+   * Queues a blocking step on the current thread if it is in inline mode.
+   *
+   * @param inline runs on this thread when no task is left
+   * @param fallback runs instead if the thread does not get that far; must not block
+   * @return whether one of the two will run soon
+   */
+  public static boolean tryEnqueueBlocking(Runnable inline, Runnable fallback) {
+    if (!(Thread.currentThread() instanceof CallerRunsThread t)
+        || !t.runningInline
+        || !t.mayBlock) {
+      return false;
+    }
+    if (t.blockingStep == null) {
+      t.blockingStep = new BlockingStep(inline, fallback);
+      return true;
+    }
+    return t.blockingStep.inline() == inline;
+  }
+}

@@ -1,0 +1,224 @@
+package io.troupe.actors.stream;
+
+import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import java.lang.foreign.MemorySegment;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A link to an OSD in the same process. The requesting thread calls the server's handler directly.
+ * Through the two pollers, a request and its reply would each cost two wake-ups, copies and
+ * checksums. The window, the queue and the deadlines apply as on a stream.
+ *
+ * <p>The server gets a copy of written data, since it may still hold the data after the request has
+ * timed out. Read data is copied only if the request is still in flight.
+ *
+ * <p>An unreplicated OSD fails together with a client in its process, so the client need not keep
+ * those writes for replay. Writes to a replica set are kept, because its master may change.
+ */
+final class InProcessOsdLink implements OsdLink, FrameSink {
+  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private final StreamEndpoint osd;
+  private final ObjectStreamServer server;
+  private final StreamSettings serverSettings;
+  private final RequestWindow window;
+
+  /** A random id, from the same space as connection ids. */
+  private final long id = ThreadLocalRandom.current().nextLong();
+
+  /** Requests that the server has not answered yet. */
+  private final Set<AdmittedRequest> admitted = ConcurrentHashMap.newKeySet();
+
+  /** Why the link has ended; null until then. */
+  private volatile @Nullable String endReason;
+
+  private long tickedNanos = System.nanoTime();
+
+  InProcessOsdLink(StreamEndpoint osd, ObjectStreamServer server, StreamSettings settings) {
+    this.osd = osd;
+    this.server = server;
+    this.serverSettings = server.settings();
+    this.window = new RequestWindow(0, settings, tickedNanos);
+    window.open(this, serverSettings.windowBytes(), serverSettings.windowRequests(), tickedNanos);
+  }
+
+  // ---- any thread
+
+  @Override
+  public boolean submit(PendingObjectRequest pending) {
+    switch (window.submit(pending, System.nanoTime())) {
+      case UNDER_WAY, QUEUED, RETIRED -> {}
+      case REFUSED ->
+          pending.fail(Errno.EBUSY, "too many requests wait for the OSD at " + osd.udp());
+      case ENDED -> pending.fail(Errno.ETIMEDOUT, endReason());
+    }
+    return true;
+  }
+
+  @Override
+  public boolean hasEnded() {
+    return endReason != null;
+  }
+
+  @Override
+  public boolean isOpen() {
+    return !hasEnded() && server.isRunning();
+  }
+
+  @Override
+  public String endReason() {
+    return String.valueOf(endReason);
+  }
+
+  @Override
+  public boolean isReplaceable(long now) {
+    return hasEnded();
+  }
+
+  /** Control frames are not used on this link. */
+  @Override
+  public SendResult trySend(FrameHeader frame, MemorySegment payload) {
+    return SendResult.GONE;
+  }
+
+  /** The clock is the same at both ends, and so is the deadline. */
+  @Override
+  public SendResult trySend(
+      long connection, long correlation, long startDeadline, PendingObjectRequest p) {
+    if (!server.isRunning()) {
+      return SendResult.GONE;
+    }
+    StreamServerProtocol streamServerProtocol = server.protocol();
+    Optional<StreamBuffer> buffer =
+        streamServerProtocol.memory().take(id, (int) p.payload().byteSize(), System.nanoTime());
+    if (buffer.isEmpty()) {
+      // As on a stream, the caller retries shortly.
+      window
+          .finish(correlation, System.nanoTime())
+          .ifPresent(
+              busy ->
+                  window.complete(
+                      busy,
+                      Result.failed(Errno.EBUSY, "the OSD has no free buffer for the request")));
+      return SendResult.DONE;
+    }
+    StreamBuffer payload = buffer.get();
+    try {
+      payload.segment().copyFrom(p.payload());
+    } catch (RuntimeException e) {
+      payload.close();
+      throw e;
+    }
+    AdmittedRequest request =
+        new AdmittedRequest(
+            p.request(),
+            payload,
+            startDeadline,
+            System::nanoTime,
+            StreamSafetyRules.ALL,
+            new LocalReplySink(correlation));
+    admitted.add(request);
+    streamServerProtocol.dispatch(request);
+    return SendResult.DONE;
+  }
+
+  /** Completes one pending request. */
+  private final class LocalReplySink implements AdmittedRequest.ReplySink {
+    private final long correlation;
+
+    LocalReplySink(long correlation) {
+      this.correlation = correlation;
+    }
+
+    /**
+     * Removes the request from the window before the copy, since a timed-out caller may reuse its
+     * memory.
+     */
+    private Optional<PendingObjectRequest> take(AdmittedRequest request) {
+      admitted.remove(request);
+      return window.finish(correlation, System.nanoTime());
+    }
+
+    @Override
+    public void ok(
+        AdmittedRequest request, MemorySegment read, long incarnation, long end, long sequence) {
+      take(request)
+          .ifPresent(
+              p -> {
+                boolean isLostWithClient = request.request().set() == 0;
+                Result<TransferResult> result =
+                    Result.ok(
+                        new TransferResult(
+                            p.transferred(read.byteSize()),
+                            incarnation,
+                            end,
+                            isLostWithClient ? 0 : sequence));
+                try {
+                  p.destination(read.byteSize()).copyFrom(read);
+                } catch (RuntimeException e) {
+                  // The caller has closed the memory, or confined it to one thread.
+                  result =
+                      Result.failed(
+                          Errno.EIO, "the destination buffer is unusable: " + e.getMessage());
+                }
+                window.complete(p, result);
+              });
+    }
+
+    @Override
+    public void failed(AdmittedRequest request, Errno errno, String detail) {
+      take(request).ifPresent(p -> window.complete(p, Result.failed(errno, detail)));
+    }
+  }
+
+  // ---- the polling thread
+
+  @Override
+  public long poll(long now) {
+    if (hasEnded()) {
+      return 0;
+    }
+    if (!server.isRunning()) {
+      endReason = "the OSD at " + osd.udp() + " has stopped";
+      return 1;
+    }
+    if (now - tickedNanos > TICK_NANOS) {
+      tickedNanos = now;
+      admitted.forEach(AdmittedRequest::dropIfLate);
+      for (PendingObjectRequest p : window.expire(now)) {
+        p.fail(Errno.ETIMEDOUT, "the OSD at " + osd.udp() + " did not answer in time");
+      }
+      if (window.isLost(now)) {
+        endReason = "the OSD at " + osd.udp() + " has stopped accepting requests";
+      }
+    }
+    return 0;
+  }
+
+  /** Replies bypass the poller, and deadline checks are not urgent. */
+  @Override
+  public PollerIdleStrategy.Urgency urgency() {
+    return PollerIdleStrategy.Urgency.NOTHING;
+  }
+
+  @Override
+  public void close(String why, Executor blocking) {
+    if (endReason == null) {
+      endReason = why;
+    }
+    String text = endReason();
+    window.end().forEach(p -> p.fail(Errno.ETIMEDOUT, text));
+    admitted.forEach(r -> r.drop(text));
+  }
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,96 @@
+package io.troupe.actors.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A request with unusable memory must still complete, and must not affect other requests. */
+final class InvalidCallerMemoryTest {
+  private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
+  private static final StreamSettings SETTINGS = StreamSettingsFixture.of("window = 2MiB");
+
+  /** How the OSD is reached. */
+  enum Transport {
+    STREAM,
+    IN_PROCESS
+  }
+
+  private final ExecutorService disk = Executors.newFixedThreadPool(2);
+  private final ObjectStreamServer server =
+      ObjectStreamServer.start(
+          SETTINGS,
+          "127.0.0.1",
+          (request, payload, responder) ->
+              disk.execute(
+                  () ->
+                      responder.ok(
+                          request.kind() == ObjectRequest.Kind.READ
+                              ? MemorySegment.ofArray(new byte[request.lengthBytes()])
+                              : MemorySegment.NULL,
+                          1)));
+
+  @AfterEach
+  void stop() {
+    server.close();
+    disk.shutdownNow();
+  }
+
+  private CompletionStage<Result<TransferResult>> send(
+      ObjectStreamClient client, ObjectRequest.Kind kind, MemorySegment memory) {
+    return client.transfer(
+        server.endpoint(),
+        new ObjectRequest(kind, FILE, 1, 0, (int) memory.byteSize(), 0, 1),
+        memory);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRequestWithMemoryThatCannotBeUsedFailsAlone(Transport transport) throws Exception {
+    try (ObjectStreamClient client =
+        transport == Transport.STREAM
+            ? ObjectStreamClient.start(SETTINGS)
+            : ObjectStreamClient.startWithInProcessLinks(SETTINGS)) {
+      List<CompletionStage<Result<TransferResult>>> all = new ArrayList<>();
+      try (Arena confined = Arena.ofConfined();
+          Arena shared = Arena.ofShared()) {
+        // Exceed the window, so that most requests are sent by other threads or after the arena is
+        // closed.
+        for (int i = 0; i < 8; i++) {
+          for (ObjectRequest.Kind kind : ObjectRequest.Kind.values()) {
+            all.add(send(client, kind, confined.allocate(1 << 20)));
+            all.add(send(client, kind, shared.allocate(1 << 20)));
+          }
+        }
+      }
+      int failed = 0;
+      for (CompletionStage<Result<TransferResult>> s : all) {
+        failed +=
+            s.toCompletableFuture().get(20, TimeUnit.SECONDS)
+                    instanceof Result.Failed<TransferResult>
+                ? 1
+                : 0;
+      }
+      assertThat(failed).isPositive();
+
+      assertThat(
+              send(client, ObjectRequest.Kind.WRITE, MemorySegment.ofArray(new byte[100]))
+                  .toCompletableFuture()
+                  .get(20, TimeUnit.SECONDS))
+          .isInstanceOf(Result.Ok.class);
+    }
+  }
+}

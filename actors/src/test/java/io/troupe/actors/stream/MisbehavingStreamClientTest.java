@@ -1,0 +1,315 @@
+package io.troupe.actors.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.aeron.Publication;
+import io.aeron.Subscription;
+import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The server must keep serving other clients, whatever one client does. */
+final class MisbehavingStreamClientTest {
+  private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
+  private static final int REPLIES = 12_345;
+  private static final long ID = 99;
+  private static final StreamSettings SETTINGS =
+      StreamSettingsFixture.of(
+          "window = 2MiB, window-requests = 4, max-queued = 64, request-timeout = 2s"
+              + ", connect-timeout = 1s, send-timeout = 300ms, max-peers = 2");
+
+  private final MemorySegment content = MemorySegment.ofArray(new byte[1 << 20]);
+  private final AtomicLong slowest = new AtomicLong();
+  private final ObjectStreamServer server =
+      ObjectStreamServer.start(SETTINGS, "127.0.0.1", this::serve);
+  private final SharedAeronClient aeron = SharedAeronClient.of(server.endpoint().driverDirectory());
+  private final Publication publication =
+      aeron.aeron().addExclusivePublication("aeron:ipc", ObjectStreamServer.REQUEST_STREAM);
+  private final IpcFrameSender sender =
+      new IpcFrameSender(
+          publication, WakeupRegistry.waker(WakeupRegistry.Key.ofDriver("none")), () -> {});
+  private final Subscription replies = aeron.aeron().addSubscription("aeron:ipc", REPLIES);
+  private final List<FrameHeader> received = new ArrayList<>();
+  private final FrameAssembler frameAssembler =
+      new FrameAssembler(
+          (frame, session) -> {
+            received.add(frame);
+            return Optional.empty();
+          });
+
+  /** Runs on the receiving thread, which must never block. */
+  private void serve(ObjectRequest r, MemorySegment p, ObjectResponder responder) {
+    long begin = System.nanoTime();
+    if (r.kind() == ObjectRequest.Kind.READ) {
+      responder.ok(content.asSlice(0, r.lengthBytes()), 0x1234_5678_9abc_def0L);
+    } else {
+      responder.ok(MemorySegment.NULL, 0x1234_5678_9abc_def0L);
+    }
+    slowest.accumulateAndGet(System.nanoTime() - begin, Math::max);
+  }
+
+  @AfterEach
+  void stop() {
+    aeron.close();
+    server.close();
+  }
+
+  private static void until(BooleanSupplier condition) {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+    while (!condition.getAsBoolean()) {
+      assertThat(System.nanoTime()).isLessThan(end);
+      LockSupport.parkNanos(200_000);
+    }
+  }
+
+  private void send(FrameHeader frame, MemorySegment payload) {
+    until(() -> sender.trySend(frame, payload) == FrameSink.SendResult.DONE);
+  }
+
+  private void hello(long id, String channel) {
+    MemorySegment text = FrameHeader.greeting(channel, server.endpoint().driverDirectory());
+    send(FrameHeader.control(FrameHeader.Kind.HELLO, id, REPLIES, 0, text), text);
+  }
+
+  private boolean hasReceived(FrameHeader.Kind kind) {
+    replies.poll(frameAssembler, 10);
+    return received.stream().anyMatch(f -> f.kind() == kind);
+  }
+
+  private void connect() {
+    connect(ID);
+  }
+
+  private void connect(long id) {
+    until(
+        () -> {
+          hello(id, "aeron:ipc");
+          return hasReceived(FrameHeader.Kind.WELCOME);
+        });
+  }
+
+  private static long later() {
+    return System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+  }
+
+  private static FrameHeader read(int bytes, long correlation) {
+    return read(ID, bytes, correlation);
+  }
+
+  private static FrameHeader read(long connection, int bytes, long correlation) {
+    return FrameHeader.request(
+        connection,
+        correlation,
+        new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, bytes, 0, 0),
+        later(),
+        MemorySegment.NULL);
+  }
+
+  private void assertServesOthers() throws Exception {
+    try (ObjectStreamClient sound = ObjectStreamClient.start(SETTINGS)) {
+      Result<TransferResult> r =
+          sound
+              .transfer(
+                  server.endpoint(),
+                  new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 100, 0, 0),
+                  MemorySegment.ofArray(new byte[100]))
+              .toCompletableFuture()
+              .get(5, TimeUnit.SECONDS);
+      assertThat(r).isEqualTo(Result.ok(new TransferResult(100, 0x1234_5678_9abc_def0L)));
+    }
+  }
+
+  @Test
+  void aMalformedFrameEndsItsConnectionAndHarmsNobodyElse() throws Exception {
+    int[][] flaws = {{0, 9}, {1, 8}, {1, 200}, {75, 0xff}, {59, 0xff}, {63, 0xff}, {55, 0xff}};
+    for (int i = 0; i < flaws.length; i++) {
+      long id = ID + i;
+      connect(id);
+      UnsafeBuffer b = new UnsafeBuffer(new byte[FrameHeader.BYTES]);
+      read(id, 100, 1).encode(b);
+      b.putByte(flaws[i][0], (byte) flaws[i][1]);
+      FrameHeader.putChecksum(b);
+
+      until(() -> publication.offer(b, 0, FrameHeader.BYTES) > 0);
+
+      // The server closes the stream, so that the sender retries instead of waiting forever.
+      until(
+          () -> {
+            replies.poll(frameAssembler, 10);
+            return replies.hasNoImages();
+          });
+      received.clear();
+    }
+    assertServesOthers();
+  }
+
+  @Test
+  void corruptPayloadGetsEbusyAndReleasesCredit() throws Exception {
+    connect();
+    MemorySegment payload = MemorySegment.ofArray(new byte[100]);
+    FrameHeader f =
+        FrameHeader.request(
+            ID,
+            3,
+            new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 100, 0, 0),
+            later(),
+            payload);
+    UnsafeBuffer b = new UnsafeBuffer(new byte[FrameHeader.BYTES + 100]);
+    f.encode(b);
+    b.putInt(76, f.payloadChecksum() ^ 1, ByteOrder.LITTLE_ENDIAN);
+    FrameHeader.putChecksum(b);
+
+    // Exceed the window size to show that each request releases its credit.
+    for (int i = 0; i < 20; i++) {
+      received.clear();
+      until(() -> publication.offer(b, 0, b.capacity()) > 0);
+      until(() -> hasReceived(FrameHeader.Kind.REPLY));
+      assertThat(received.getLast().errno()).isEqualTo(Errno.EBUSY.code());
+    }
+    assertServesOthers();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "aeron:udp?endpoint=127.0.0.1:40123",
+        "aeron:ipc?term-length=1073741824",
+        "aeron-spy:aeron:ipc",
+        "nonsense"
+      })
+  void helloWithAnotherChannelIsRefused(String channel) throws Exception {
+    hello(ID, channel);
+    hello(ID, channel);
+
+    assertServesOthers();
+    assertThat(hasReceived(FrameHeader.Kind.WELCOME)).isFalse();
+  }
+
+  @Test
+  void refusesHelloForOtherIncarnation() throws Exception {
+    MemorySegment meant = FrameHeader.greeting("aeron:ipc", "/dev/shm/troupe-aeron-1-of-before");
+    FrameHeader hello = FrameHeader.control(FrameHeader.Kind.HELLO, ID, REPLIES, 0, meant);
+    send(hello, meant);
+    send(hello, meant);
+
+    assertServesOthers();
+    assertThat(hasReceived(FrameHeader.Kind.WELCOME)).isFalse();
+  }
+
+  @Test
+  void acceptsExtraLinesInHello() {
+    MemorySegment text =
+        FrameHeader.greeting("aeron:ipc", server.endpoint().driverDirectory() + "\nversions=2-3");
+
+    until(
+        () -> {
+          send(FrameHeader.control(FrameHeader.Kind.HELLO, ID, REPLIES, 0, text), text);
+          return hasReceived(FrameHeader.Kind.WELCOME);
+        });
+  }
+
+  @Test
+  void onlyAClientsNewestConnectionIsServed() {
+    MemorySegment channel = FrameHeader.greeting("aeron:ipc", server.endpoint().driverDirectory());
+    for (long number = 1; number <= 2; number++) {
+      long id = ID + number;
+      until(
+          () -> {
+            send(FrameHeader.hello(id, 5, id, REPLIES, channel), channel);
+            return hasReceived(FrameHeader.Kind.WELCOME) && received.getLast().connection() == id;
+          });
+    }
+    received.clear();
+
+    send(read(ID + 1, 100, 7), MemorySegment.NULL);
+    send(FrameHeader.hello(ID + 1, 5, ID + 1, REPLIES, channel), channel);
+    send(read(ID + 1, 100, 8), MemorySegment.NULL);
+    send(read(ID + 2, 100, 9), MemorySegment.NULL);
+
+    until(() -> hasReceived(FrameHeader.Kind.REPLY));
+    assertThat(received).filteredOn(f -> f.kind() == FrameHeader.Kind.REPLY).hasSize(1);
+    assertThat(received.getLast().correlation()).isEqualTo(9);
+  }
+
+  @Test
+  void moreClientsThanAllowedAreRefusedUntilOthersLeave() throws Exception {
+    connect();
+    StreamEndpoint osd = server.endpoint();
+    ObjectRequest request = new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 100, 0, 0);
+    MemorySegment memory = MemorySegment.ofArray(new byte[100]);
+    try (ObjectStreamClient second = ObjectStreamClient.start(SETTINGS);
+        ObjectStreamClient third = ObjectStreamClient.start(SETTINGS)) {
+      assertThat(
+              second.transfer(osd, request, memory).toCompletableFuture().get(5, TimeUnit.SECONDS))
+          .isEqualTo(Result.ok(new TransferResult(100, 0x1234_5678_9abc_def0L)));
+      assertThat(
+              third.transfer(osd, request, memory).toCompletableFuture().get(5, TimeUnit.SECONDS))
+          .isInstanceOf(Result.Failed.class);
+
+      FrameHeader bye = FrameHeader.control(FrameHeader.Kind.BYE, ID, 0, 0, MemorySegment.NULL);
+      send(bye, MemorySegment.NULL);
+
+      until(
+          () ->
+              third.transfer(osd, request, memory).toCompletableFuture().join()
+                  instanceof Result.Ok<TransferResult>);
+    }
+  }
+
+  /** The file is in the driver's directory, and normally only the client removes it. */
+  @Test
+  void removesWakeupFileOfKilledClient() throws Exception {
+    Path alarm =
+        new WakeupRegistry.Key(server.endpoint().driverDirectory(), REPLIES)
+            .file(); // as if created by another process
+    WakeupSignal.FutexSignal made = WakeupSignal.FutexSignal.create(alarm);
+    connect();
+    assertThat(made.state()).isZero();
+    assertThat(alarm).exists();
+
+    replies.close();
+    send(
+        FrameHeader.control(FrameHeader.Kind.PING, ID, 0, 0, MemorySegment.NULL),
+        MemorySegment.NULL);
+
+    until(() -> !Files.exists(alarm));
+  }
+
+  @Test
+  void dropsNonReadingClientWithoutBlockingOthers() throws Exception {
+    connect();
+    // Eight replies of 1 MiB fill its stream; more have to wait at the server.
+    for (int i = 0; i < 40; i++) {
+      send(read(1 << 20, i), MemorySegment.NULL);
+    }
+
+    assertServesOthers();
+    assertThat(slowest.get()).isLessThan(TimeUnit.MILLISECONDS.toNanos(250));
+    until(
+        () -> {
+          // The client starts reading only now, and eventually finds its stream closed.
+          replies.poll(frameAssembler, 1);
+          return replies.hasNoImages();
+        });
+    assertServesOthers();
+  }
+}

@@ -1,0 +1,376 @@
+package io.troupe.bench.cluster;
+
+import io.troupe.actors.security.KeyFile;
+import io.troupe.bench.report.VerificationException;
+import io.troupe.node.keys.CertificateAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A benchmark cluster of DIR and MRC nodes, four OSDs and mounts, each in its own process. */
+public final class BenchCluster implements AutoCloseable {
+  private static final int FIRST_PORT = 2551;
+  private static final int OSDS = 4;
+  private static final long RECOVERY_TIMEOUT_SECONDS = 300;
+
+  /** The output of {@code troupe check} for replicas that differed. */
+  private static final String REPAIRED = "copies were damaged";
+
+  private static final String NOT_COMPARED = "copies were not compared";
+
+  /** If a set is changing members, one check may skip a replica that the next check repairs. */
+  private static final int MAX_RECHECKS = 3;
+
+  private static final Pattern SERVES_VOLUME =
+      Pattern.compile("partition=\\S+ epoch=(\\d+) event=serving");
+  private static final Pattern SERVES_DIR = Pattern.compile("epoch=(\\d+) event=directory-serves");
+
+  /** How the processes are laid out. */
+  public enum Layout {
+    /** Three metadata nodes. Each process has its own host, and may be short-lived. */
+    FOR_FAULTS,
+    /** One metadata node. All processes share a host, and rebalancing is off. */
+    FOR_SPEED
+  }
+
+  private final Layout layout;
+  private final boolean isSecured;
+  private final Map<String, VirtualNetwork.Host> hosts = new HashMap<>();
+  private final Path root;
+  private final ShellProcessLauncher shell;
+  private final VirtualNetwork network;
+  private final ClusterCleanupWatchdog watchdog;
+  private final List<BenchNodeProcess> metadata = new ArrayList<>();
+  private final List<BenchNodeProcess> osds = new ArrayList<>();
+  private final List<BenchNodeProcess> gateways = new ArrayList<>();
+  private final List<Path> mounts = new ArrayList<>();
+  private final List<String> seeds = new ArrayList<>();
+  private @Nullable SupervisedMount supervisedMount;
+  private int nextPort = FIRST_PORT;
+
+  private BenchCluster(
+      Layout layout,
+      boolean isSecured,
+      Path root,
+      ShellProcessLauncher shell,
+      VirtualNetwork network,
+      ClusterCleanupWatchdog watchdog) {
+    this.isSecured = isSecured;
+    this.layout = layout;
+    this.root = root;
+    this.shell = shell;
+    this.network = network;
+    this.watchdog = watchdog;
+  }
+
+  /**
+   * Starts the nodes.
+   *
+   * @param isSecured whether the cluster uses keys and TLS
+   * @param root an empty directory for data, logs and mounts
+   * @throws IllegalStateException if this machine lacks a prerequisite, or a process does not start
+   */
+  public static BenchCluster start(Layout layout, boolean isSecured, Path root)
+      throws IOException, InterruptedException {
+    String prefix = "troupe-" + ProcessHandle.current().pid() + "-";
+    ClusterCleanupWatchdog watchdog = ClusterCleanupWatchdog.start(prefix, root);
+    ShellProcessLauncher shell = ShellProcessLauncher.open();
+    try {
+      BenchCluster cluster =
+          new BenchCluster(
+              layout, isSecured, root, shell, VirtualNetwork.create(shell, prefix), watchdog);
+      cluster.startNodes();
+      return cluster;
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      shell.close();
+      watchdog.close();
+      throw e;
+    }
+  }
+
+  private void startNodes() throws IOException, InterruptedException {
+    int metadataNodes = layout == Layout.FOR_FAULTS ? 3 : 1;
+    for (int i = 0; i < metadataNodes; i++) {
+      seeds.add(host("meta" + i).address() + ":" + (FIRST_PORT + i));
+    }
+    for (int i = 0; i < metadataNodes; i++) {
+      metadata.add(node("meta" + i, "dir,mrc", List.of()));
+    }
+    for (int i = 0; i < OSDS; i++) {
+      osds.add(node("osd" + i, "osd", List.of()));
+    }
+    if (isSecured) {
+      bootstrapAuthority(metadata.getFirst());
+      start(metadata.subList(1, metadataNodes));
+      metadata.getFirst().awaitRunning();
+    } else {
+      start(metadata);
+    }
+    start(osds);
+  }
+
+  /**
+   * Starts the first node with a CA, so that it is secured and the other nodes can enrol
+   * themselves.
+   */
+  private static void bootstrapAuthority(BenchNodeProcess first)
+      throws IOException, InterruptedException {
+    Path data = Files.createDirectories(first.data());
+    new KeyFile(data.resolve("authority.pem"))
+        .write(CertificateAuthority.generate(Instant.now()).tlsCredentials());
+    first.launch();
+    first.await(Pattern.compile("event=office-open"));
+  }
+
+  /**
+   * Returns the security option. The hosts share a file system, so each can find all nodes' keys.
+   */
+  private String security() {
+    return isSecured
+        ? "-Dtroupe.tls.local-nodes=" + root.resolve("local-nodes")
+        : "-Dtroupe.security=none";
+  }
+
+  private VirtualNetwork.Host host(String process) throws IOException {
+    String name = layout == Layout.FOR_FAULTS ? process : "host";
+    VirtualNetwork.Host host = hosts.get(name);
+    if (host == null) {
+      host = network.add(name);
+      hosts.put(name, host);
+    }
+    return host;
+  }
+
+  private BenchNodeProcess node(String name, String roles, List<String> more) throws IOException {
+    List<String> arguments = JvmCommandLine.build("node", layout == Layout.FOR_FAULTS);
+    arguments.addAll(List.of("node", "-Dtroupe.directory.replicas=" + seeds.size(), security()));
+    arguments.add(
+        switch (layout) {
+          case FOR_FAULTS -> "-Dtroupe.osd.replace-after=30s";
+          case FOR_SPEED -> "-Dtroupe.directory.balance-interval=0s";
+        });
+    // All nodes start at once, possibly on a busy machine.
+    arguments.add("-Dtroupe.node.join-timeout=5m");
+    arguments.addAll(List.of("--roles", roles, "--data", root.resolve(name).toString()));
+    int port = nextPort++;
+    arguments.addAll(List.of("--host", host(name).address(), "--port", Integer.toString(port)));
+    seeds.forEach(seed -> arguments.addAll(List.of("--seed", seed)));
+    arguments.addAll(more);
+    return new BenchNodeProcess(shell, name, host(name), port, root, arguments);
+  }
+
+  /** Creates a client process outside the cluster. */
+  private BenchNodeProcess client(
+      String name, VirtualNetwork.Host host, boolean isShortLived, List<String> subcommand) {
+    List<String> arguments = JvmCommandLine.build(subcommand.getFirst(), isShortLived);
+    arguments.addAll(subcommand);
+    arguments.addAll(List.of("--node", String.join(",", seeds), security()));
+    arguments.add("-Dtroupe.gateway.client-host=" + host.address());
+    return new BenchNodeProcess(shell, name, host, 0, root, arguments);
+  }
+
+  /** Mounts a volume through a new gateway node, and returns the mount point. */
+  public Path mountByNode(String volume) throws IOException, InterruptedException {
+    Path mount = nextMount();
+    List<String> more = List.of("--mount", volume + "=" + mount);
+    return mounted(mount, node("gateway" + mounts.size(), "gateway", more));
+  }
+
+  /** Mounts a volume with {@code troupe mount}, and returns the mount point. */
+  public Path mountByClient(String volume) throws IOException, InterruptedException {
+    Path mount = nextMount();
+    String name = "gateway" + mounts.size();
+    List<String> subcommand = List.of("mount", volume, mount.toString());
+    BenchNodeProcess process = client(name, host(name), layout == Layout.FOR_FAULTS, subcommand);
+    supervisedMount = new SupervisedMount(process.host(), mount);
+    return mounted(mount, process);
+  }
+
+  /** The latest mount made by {@link #mountByClient}. */
+  public SupervisedMount supervisedMount() {
+    return Objects.requireNonNull(supervisedMount);
+  }
+
+  /** Makes every JVM of the cluster print its threads and heap usage to its log. */
+  public void dumpThreads() throws IOException {
+    for (VirtualNetwork.Host host : hosts.values()) {
+      host.dumpThreads();
+    }
+  }
+
+  private Path nextMount() throws IOException {
+    return Files.createDirectory(root.resolve("mount" + mounts.size()));
+  }
+
+  private Path mounted(Path mount, BenchNodeProcess gateway)
+      throws IOException, InterruptedException {
+    mounts.add(mount);
+    gateways.add(gateway);
+    start(List.of(gateway));
+    return mount;
+  }
+
+  /**
+   * Runs a subcommand to completion, and returns its output.
+   *
+   * @throws IllegalStateException if it fails
+   */
+  public String run(String... subcommand) throws IOException {
+    BenchNodeProcess command =
+        client(subcommand[0], metadata.getFirst().host(), true, List.of(subcommand));
+    long from = command.logLength();
+    command.runToEnd();
+    return command.logFrom(from);
+  }
+
+  /**
+   * Waits until all data is fully replicated.
+   *
+   * @throws VerificationException if that takes too long
+   */
+  public void awaitFullReplication() throws IOException, InterruptedException {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_TIMEOUT_SECONDS);
+    String status = status();
+    while (status.contains("! content")) {
+      if (System.nanoTime() > end) {
+        throw new VerificationException(
+            "replicas are still missing after " + RECOVERY_TIMEOUT_SECONDS + " s: " + status);
+      }
+      TimeUnit.SECONDS.sleep(3);
+      status = status();
+    }
+  }
+
+  /** Runs {@code status} with one retry, since a new JVM on a busy machine may time out. */
+  private String status() throws IOException {
+    try {
+      return run("status");
+    } catch (IllegalStateException e) {
+      System.out.println("    status has failed, and is asked for again");
+      return run("status");
+    }
+  }
+
+  /**
+   * Scrubs and repairs a volume until all replicas are equal.
+   *
+   * @return the output of the first check
+   * @throws IllegalStateException if data is unreadable
+   * @throws VerificationException if the replicas do not stay equal
+   */
+  public String scrubUntilConsistent(String volume) throws IOException, InterruptedException {
+    awaitFullReplication();
+    String found = run("check", volume).strip();
+    String last = found;
+    for (int again = 0; last.contains(REPAIRED) || last.contains(NOT_COMPARED); again++) {
+      if (again == MAX_RECHECKS) {
+        throw new VerificationException("replicas still differ or are unverified: " + last);
+      }
+      boolean hasSeenAll = !last.contains(NOT_COMPARED);
+      awaitFullReplication();
+      last = run("check", volume).strip();
+      System.out.println("copies, once more: " + last);
+      if (hasSeenAll && last.contains(REPAIRED)) {
+        throw new VerificationException("replicas differ after their repair: " + last);
+      }
+    }
+    return found;
+  }
+
+  /** Removes a killed OSD as soon as the DIR shows it as offline. */
+  public void remove(BenchNodeProcess osd) throws IOException, InterruptedException {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_TIMEOUT_SECONDS);
+    while (run("osd", "list").lines().noneMatch(l -> isOffline(l, osd))) {
+      if (System.nanoTime() > end) {
+        throw new VerificationException(
+            osd.name() + " is still shown as online after " + RECOVERY_TIMEOUT_SECONDS + " s");
+      }
+      TimeUnit.SECONDS.sleep(1);
+    }
+    run("osd", "remove", "--no-wait", osd.address());
+  }
+
+  private static boolean isOffline(String line, BenchNodeProcess osd) {
+    return line.contains(osd.address()) && line.contains("offline");
+  }
+
+  /** Copies a directory, preserving sparse files. */
+  public void copy(Path from, Path to) throws IOException {
+    shell.run(List.of("cp", "-a", from.toString(), to.toString()));
+  }
+
+  /** Restarts all processes after they have exited. */
+  public void startAll() throws IOException, InterruptedException {
+    start(Stream.concat(metadata.stream(), osds.stream()).toList());
+    start(gateways);
+  }
+
+  /** Starts all at once, and returns when they run. */
+  private static void start(List<BenchNodeProcess> nodes) throws IOException, InterruptedException {
+    for (BenchNodeProcess n : nodes) {
+      n.launch();
+    }
+    for (BenchNodeProcess n : nodes) {
+      n.awaitRunning();
+    }
+  }
+
+  /** Returns the nodes with the roles DIR and MRC. */
+  public List<BenchNodeProcess> metadata() {
+    return metadata;
+  }
+
+  public List<BenchNodeProcess> osds() {
+    return osds;
+  }
+
+  public List<BenchNodeProcess> all() {
+    return Stream.of(metadata, osds, gateways).flatMap(List::stream).toList();
+  }
+
+  public List<Path> mounts() {
+    return mounts;
+  }
+
+  /** Returns the volume's current master. */
+  public BenchNodeProcess master() throws IOException {
+    return newest(SERVES_VOLUME);
+  }
+
+  /** Returns the DIR's current master. */
+  public BenchNodeProcess dirMaster() throws IOException {
+    return newest(SERVES_DIR);
+  }
+
+  /** Returns the node that has logged the highest epoch. */
+  private BenchNodeProcess newest(Pattern serves) throws IOException {
+    BenchNodeProcess found = metadata.getFirst();
+    long newest = -1;
+    for (BenchNodeProcess n : metadata) {
+      OptionalLong epoch = n.lastNumber(serves);
+      if (epoch.isPresent() && epoch.getAsLong() > newest) {
+        newest = epoch.getAsLong();
+        found = n;
+      }
+    }
+    return found;
+  }
+
+  /** Ends everything, and removes mounts and network. */
+  @Override
+  public void close() throws IOException {
+    shell.close();
+    watchdog.close();
+  }
+}

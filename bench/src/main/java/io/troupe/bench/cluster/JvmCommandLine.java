@@ -1,0 +1,104 @@
+package io.troupe.bench.cluster;
+
+import java.io.File;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Builds the command line of a {@code troupe} process, with the JVM flags and the startup caches
+ * that {@code bin/troupe} uses.
+ */
+final class JvmCommandLine {
+  private static final List<String> JVM =
+      List.of(
+          "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
+          "--sun-misc-unsafe-memory-access=allow",
+          "--enable-native-access=ALL-UNNAMED",
+          "-XX:+UseSerialGC",
+          "-XX:FreqInlineSize=50",
+          "-XX:MaxTenuringThreshold=1",
+          "-XX:+PerfDisableSharedMem",
+          "-XX:MetaspaceSize=128m",
+          "-Xmx512m");
+
+  /** Disables the optimizing compiler, which pays off only after minutes. */
+  private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1";
+
+  // Tests run from class directories, and pass the node's jar and cache in these properties.
+  private static final String JAR_PROPERTY = "troupe.bench.jar";
+  private static final String CACHE_PROPERTY = "troupe.bench.cache";
+
+  private JvmCommandLine() {}
+
+  /** The command line up to, but without, the subcommand. */
+  static List<String> build(String subcommand, boolean isShortLived) {
+    List<String> words =
+        build(subcommand, System.getProperty(JAR_PROPERTY, System.getProperty("java.class.path")));
+    if (isShortLived) {
+      words.add(1, SHORT_LIVED);
+    }
+    return words;
+  }
+
+  static List<String> build(String subcommand, String classPath) {
+    List<String> words = new ArrayList<>();
+    words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    words.addAll(JVM);
+    Optional<Path> jar = fatJar(classPath);
+    Optional<Path> cache = jar.flatMap(j -> cacheFor(subcommand, j));
+    if (cache.isPresent()) {
+      words.addAll(
+          List.of(
+              "-XX:AOTCache=" + cache.get(),
+              "-Xlog:aot=off,cds=off",
+              "-XX:+UnlockDiagnosticVMOptions",
+              "-XX:ArchiveRelocationMode=0",
+              "-XX:Tier0ProfileDelayFactor=1",
+              "-XX:Tier0InvokeNotifyFreqLog=4",
+              "-XX:Tier2InvokeNotifyFreqLog=8",
+              "-jar",
+              jar.get().toString()));
+    } else {
+      words.addAll(List.of("-cp", classPath, "io.troupe.node.Main"));
+    }
+    return words;
+  }
+
+  /** Returns the node's jar with dependencies; empty when running from class directories. */
+  private static Optional<Path> fatJar(String classPath) {
+    return Arrays.stream(classPath.split(File.pathSeparator, -1))
+        .filter(part -> part.matches(".*/troupe-node-[^/]*-all\\.jar"))
+        .map(Path::of)
+        .findFirst();
+  }
+
+  /** Falls back to the cache for nodes. */
+  private static Optional<Path> cacheFor(String subcommand, Path jar) {
+    String suffix =
+        switch (subcommand) {
+          case "mount" -> "-mount";
+          case "status", "mkvol" -> "-command";
+          default -> "";
+        };
+    return Stream.of(cacheOf(jar, suffix), cacheOf(jar, ""))
+        .filter(cache -> isNewer(cache, jar))
+        .findFirst();
+  }
+
+  private static Path cacheOf(Path jar, String suffix) {
+    String build = System.getProperty("java.runtime.version");
+    String trained = jar.toString().replaceFirst("\\.jar$", "") + "-jdk-" + build + suffix + ".aot";
+    return Path.of(System.getProperty(CACHE_PROPERTY, trained));
+  }
+
+  /**
+   * Checks the cache's age. The JVM does not detect a rebuilt jar, and would run the old classes.
+   */
+  private static boolean isNewer(Path cache, Path jar) {
+    return cache.toFile().lastModified() > jar.toFile().lastModified(); // 0 if the cache is missing
+  }
+}

@@ -1,0 +1,298 @@
+package io.troupe.bench.faults;
+
+import io.troupe.bench.cluster.BenchCluster;
+import io.troupe.bench.report.BenchTempDirectory;
+import io.troupe.bench.report.VerificationException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code bench faults}: checks that no operation is lost or applied twice, and measures how long
+ * applications pause.
+ */
+@Command(
+    name = "faults",
+    description =
+        "Injects faults into a cluster of real processes, each in its own network namespace,"
+            + " while workloads run on two mounts. Exit code 1 if a call failed, or a change"
+            + " was lost or applied twice. Needs root, iproute2, git, sqlite3 and /dev/fuse.",
+    mixinStandardHelpOptions = true)
+public final class FaultInjectionBench implements Callable<Integer> {
+  private static final String VOLUME = "safe";
+  private static final long CALL_TIMEOUT_SECONDS = 150;
+  private static final long LONG_PAUSE_SECONDS = 5;
+  private static final int PER_MOUNT = 2;
+
+  /** Git and SQLite pause longer, since each step starts a process that makes many system calls. */
+  private static final long TOOL_THINK_FACTOR = 20;
+
+  /** Ensures that they still run several steps per fault. */
+  private static final long MAX_TOOL_THINK_MILLIS = 2000;
+
+  @Option(
+      names = "--rounds",
+      description = "number of faults to inject (default: ${DEFAULT-VALUE})")
+  private int rounds = 100;
+
+  @Option(
+      names = "--minutes",
+      description = "start no round after this many minutes (default: ${DEFAULT-VALUE})")
+  private int minutes = 720;
+
+  @Option(names = "--seed", description = "seed for choosing faults (default: random)")
+  private long seed = System.nanoTime();
+
+  @Option(
+      names = "--kinds",
+      split = ",",
+      description =
+          "fault kinds; repeat one to make it more likely: ${COMPLETION-CANDIDATES} (default: all but LOAD)")
+  private List<ClusterFaultKind> kinds =
+      List.copyOf(EnumSet.complementOf(EnumSet.of(ClusterFaultKind.LOAD)));
+
+  @Option(names = "--between", description = "seconds between faults (default: ${DEFAULT-VALUE})")
+  private int between = 6;
+
+  @Option(
+      names = "--away",
+      description =
+          "maximum seconds that a process is frozen or disconnected (default: ${DEFAULT-VALUE})")
+  private int away = 30;
+
+  @Option(
+      names = "--compare-every",
+      description = "rounds between verifications of the data (default: ${DEFAULT-VALUE})")
+  private int compareEvery = 5;
+
+  @Option(
+      names = "--think",
+      description = "milliseconds between the calls of a workload (default: ${DEFAULT-VALUE})")
+  private int think = 5;
+
+  @Option(
+      names = "--open-files",
+      description = "files that the workloads keep open and write to (default: ${DEFAULT-VALUE})")
+  private int openFiles = 1000;
+
+  @Option(
+      names = "--quota",
+      description = "set a quota across four partitions, which writers fill repeatedly")
+  private boolean quota;
+
+  @Option(
+      names = "--dir",
+      description = "a directory on the disk to use (default: current directory)")
+  private Path dir = Path.of("");
+
+  @Option(names = "--keep", description = "keep the nodes' data and logs even on success")
+  private boolean keep;
+
+  @Option(names = "--closed", description = "secure the cluster with keys and TLS")
+  private boolean closed;
+
+  @Override
+  public Integer call() throws Exception {
+    long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
+    System.out.printf("seed %d%n", seed);
+    Path place = Files.createTempDirectory(dir.toAbsolutePath(), "troupe-faults-");
+    FaultRoundResults faultRoundResults = new FaultRoundResults();
+    boolean passed = false;
+    try (BenchCluster cluster = BenchCluster.start(BenchCluster.Layout.FOR_FAULTS, closed, place)) {
+      cluster.run(
+          "mkvol",
+          VOLUME,
+          "--width",
+          "2",
+          "--replicas",
+          "3",
+          "--metadata-replicas",
+          "3",
+          "--partitions",
+          quota ? "4" : "1");
+      if (quota) {
+        cluster.run(
+            "quota",
+            "set",
+            VOLUME,
+            "--group",
+            Integer.toString(QuotaFillWorkload.GROUP),
+            "--bytes",
+            Long.toString(QuotaFillWorkload.LIMIT_BYTES));
+      }
+      cluster.mountByNode(VOLUME);
+      cluster.mountByClient(VOLUME);
+      passed = run(cluster, faultRoundResults, end);
+    } catch (VerificationException | IOException | IllegalStateException e) {
+      System.out.println("WRONG: " + e.getMessage());
+    }
+    System.out.print(faultRoundResults.table());
+    if (passed && !keep) {
+      BenchTempDirectory.delete(place);
+    } else {
+      printLosses(place);
+      System.out.println("data and logs of the nodes are in " + place);
+    }
+    System.out.println(passed ? "nothing failed, was lost or done twice" : "not all went well");
+    return passed ? 0 : 1;
+  }
+
+  /**
+   * Prints the first errors and warnings about files in each log, which name the cause of an EIO.
+   */
+  private static void printLosses(Path place) throws IOException {
+    try (DirectoryStream<Path> logs = Files.newDirectoryStream(place, "*.log")) {
+      for (Path log : logs) {
+        try (Stream<String> lines = Files.lines(log, StandardCharsets.ISO_8859_1)) {
+          lines
+              .filter(line -> line.matches(".* (ERROR .*|WARN .*(file=|replica=|event=gave-up).*)"))
+              .limit(20)
+              .forEach(line -> System.out.println(log.getFileName() + ": " + line));
+        }
+      }
+    }
+  }
+
+  /** Runs all rounds; returns false if a call has failed. */
+  private boolean run(BenchCluster cluster, FaultRoundResults faultRoundResults, long end)
+      throws Exception {
+    Random random = new Random(seed);
+    List<VerifyingWorkload> workloads = new ArrayList<>();
+    for (Path mount : cluster.mounts()) {
+      for (int i = 0; i < PER_MOUNT; i++) {
+        Path root = mount.resolve("work" + workloads.size());
+        workloads.add(
+            NamespaceChangeWorkload.start(root, random.nextLong(), Duration.ofMillis(think)));
+      }
+      Path root = mount.resolve("work" + workloads.size());
+      workloads.add(
+          RandomOverwriteWorkload.start(root, random.nextLong(), Duration.ofMillis(think)));
+      int files = openFiles / cluster.mounts().size();
+      if (files > 0) {
+        root = mount.resolve("work" + workloads.size());
+        workloads.add(
+            UnsyncedWritesWorkload.start(root, files, random.nextLong(), Duration.ofMillis(think)));
+      }
+    }
+    Duration thinkTime =
+        Duration.ofMillis(Math.min(TOOL_THINK_FACTOR * think, MAX_TOOL_THINK_MILLIS));
+    workloads.addAll(SqliteInsertWorkload.start(onEachMount(cluster, "sqlite"), thinkTime));
+    workloads.add(GitCommitWorkload.start(onEachMount(cluster, "git").reversed(), thinkTime));
+    workloads.add(
+        CacheCoherenceWorkload.start(onEachMount(cluster, "shared"), Duration.ofMillis(think)));
+    workloads.add(
+        MetadataBurstWorkload.start(onEachMount(cluster, "bursts"), Duration.ofMillis(think)));
+    Optional<QuotaFillWorkload> filling =
+        quota
+            ? Optional.of(
+                QuotaFillWorkload.start(onEachMount(cluster, "quota"), Duration.ofSeconds(1)))
+            : Optional.empty();
+    filling.ifPresent(workloads::add);
+    FaultRandomizer faultRandomizer = new FaultRandomizer(random, away);
+    for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
+      TimeUnit.SECONDS.sleep(between);
+      ClusterFaultKind fault = faultRandomizer.pick(kinds);
+      if (fault.endsMounts()) { // afterwards, a loss of unsynced data could not be attributed
+        verify(cluster, workloads);
+      }
+      workloads.forEach(VerifyingWorkload::takeLongestPauseSeconds);
+      workloads.forEach(a -> a.expectMountFailure(fault.endsMounts()));
+      Instant begun = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+      List<VerifyingWorkload> watched =
+          workloads.stream().filter(a -> a.measuresPauses() && !fault.endsMounts()).toList();
+      try (var _ = new StallWatchdog(cluster, watched)) {
+        fault.inject(cluster, faultRandomizer);
+        // External tools take seconds to show progress. Verification detects one that hangs.
+        awaitProgress(
+            workloads.stream().filter(a -> a.measuresPauses() || fault.endsMounts()).toList());
+      }
+      reportRound(round, begun, fault, workloads, faultRoundResults);
+      if (round % Math.max(1, compareEvery) == 0 && round < rounds) {
+        verify(cluster, workloads);
+      }
+    }
+    workloads.forEach(VerifyingWorkload::stop);
+    verify(cluster, workloads);
+    filling.ifPresent(work -> System.out.println("quota: " + work.summary()));
+    System.out.println("copies: " + cluster.scrubUntilConsistent(VOLUME));
+    workloads.forEach(a -> a.failures().forEach(f -> System.out.println("in the end: " + f)));
+    return faultRoundResults.failed() + workloads.stream().mapToInt(VerifyingWorkload::failed).sum()
+        == 0;
+  }
+
+  private static List<Path> onEachMount(BenchCluster cluster, String name) {
+    return cluster.mounts().stream().map(mount -> mount.resolve(name)).toList();
+  }
+
+  private static void awaitProgress(List<VerifyingWorkload> workloads) throws InterruptedException {
+    int[] before = workloads.stream().mapToInt(VerifyingWorkload::calls).toArray();
+    for (int i = 0; i < before.length; i++) {
+      workloads.get(i).awaitProgress(before[i], CALL_TIMEOUT_SECONDS);
+      workloads.get(i).expectMountFailure(false);
+    }
+  }
+
+  private static void reportRound(
+      int round,
+      Instant begun,
+      ClusterFaultKind fault,
+      List<VerifyingWorkload> workloads,
+      FaultRoundResults faultRoundResults) {
+    double longest = 0;
+    int failed = 0;
+    int calls = 0;
+    List<String> slow = new ArrayList<>();
+    for (VerifyingWorkload a : workloads) {
+      double pause = a.takeLongestPauseSeconds();
+      longest = a.measuresPauses() ? Math.max(longest, pause) : longest;
+      if (a.measuresPauses() && pause > LONG_PAUSE_SECONDS) {
+        slow.add("%.1f s: %s".formatted(pause, a.slowest()));
+      }
+      failed += a.failed();
+      calls += a.calls();
+    }
+    faultRoundResults.add(fault, longest, failed);
+    System.out.printf(
+        "%3d %-6s longest pause %5.1f s, %d calls failed, %d succeeded in all, began %s%n",
+        round, fault.label(), longest, failed, calls, begun);
+    slow.forEach(s -> System.out.println("    " + s));
+    workloads.forEach(a -> a.failures().forEach(f -> System.out.println("    " + f)));
+  }
+
+  /**
+   * Verifies each workload through each mount. All workloads pause, since on a small machine they
+   * would take most of the CPU.
+   */
+  private static void verify(BenchCluster cluster, List<VerifyingWorkload> workloads)
+      throws Exception {
+    List<VerifyingWorkload> paused = new ArrayList<>();
+    try {
+      for (VerifyingWorkload a : workloads) {
+        a.pause(CALL_TIMEOUT_SECONDS);
+        paused.add(a);
+      }
+      for (VerifyingWorkload a : workloads) {
+        for (Path mount : a.mountsToVerify(cluster.mounts())) {
+          a.verify(mount);
+        }
+      }
+    } finally {
+      paused.forEach(VerifyingWorkload::resume);
+    }
+  }
+}

@@ -1,8 +1,0 @@
-package io.troupe.bench.report;
-
-/**
- * One value that a pass has measured.
- *
- * @param name distinguishes the values of a pass; empty if there is only one
- */
-public record Figure(String name, Unit unit, double value) {}

@@ -1,0 +1,63 @@
+package io.troupe.bench.stream;
+
+import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.MeasurementUnit;
+import io.troupe.bench.report.Stopwatch;
+import java.time.Duration;
+import java.util.List;
+
+/** A transport under benchmark, which sends payloads to a server and fetches them from it. */
+interface BenchTransport {
+  /** The direction of the payload. A short request or reply goes the other way. */
+  enum Kind {
+    WRITE,
+    READ
+  }
+
+  /** The number of 1 MiB requests in flight, which fills a stream's window. */
+  int WINDOW = 6;
+
+  int MAX_REQUESTS = 200_000;
+
+  /** Sends a request. Its payload contains the number, which the receiver verifies. */
+  void send(Kind kind, int bytes, long number) throws Exception;
+
+  /** Waits until the oldest request is answered. */
+  void receive() throws Exception;
+
+  static List<Measurement> latency(BenchTransport with, Kind kind, int bytes, Duration limit)
+      throws Exception {
+    Stopwatch watch = new Stopwatch(MAX_REQUESTS, limit);
+    while (watch.shouldContinue()) {
+      watch.start();
+      with.send(kind, bytes, watch.count());
+      with.receive();
+      watch.stop();
+    }
+    return List.of(
+        new Measurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)),
+        new Measurement("p99", MeasurementUnit.MICROSECONDS, watch.microsAt(0.99)));
+  }
+
+  static List<Measurement> throughput(BenchTransport with, Kind kind, int bytes, Duration limit)
+      throws Exception {
+    long begun = System.nanoTime();
+    long end = begun + limit.toNanos();
+    int sent = 0;
+    int received = 0;
+    while (sent == 0 || (sent < MAX_REQUESTS && System.nanoTime() < end)) {
+      if (sent - received == WINDOW) {
+        with.receive();
+        received++;
+      }
+      with.send(kind, bytes, sent++);
+    }
+    for (; received < sent; received++) {
+      with.receive();
+    }
+    double seconds = (System.nanoTime() - begun) / 1e9;
+    return List.of(
+        new Measurement(
+            "", MeasurementUnit.MEBIBYTES, (double) sent * bytes / (1 << 20) / seconds));
+  }
+}

@@ -1,0 +1,82 @@
+package io.troupe.bench.stream;
+
+import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ObjectStreamServer;
+import io.troupe.actors.stream.StreamSettings;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** An object stream server without an OSD. It replies on the polling thread. */
+final class ObjectStreamBenchServer implements AutoCloseable {
+  private static final int WINDOW_BYTES = 6 << 20;
+  private static final int MAX_BYTES = 1 << 20;
+  private static final long INCARNATION = 1;
+
+  private final StreamSettings settings;
+
+  /** The data for reads. Owned by the polling thread. */
+  private final MemorySegment content = PayloadStamper.allocate(MAX_BYTES);
+
+  private final ObjectStreamServer server;
+
+  private ObjectStreamBenchServer(StreamSettings settings) {
+    this.settings = settings;
+    this.server = ObjectStreamServer.start(settings, "127.0.0.1", this::serve);
+  }
+
+  /** Starts a server with the defaults of application.conf. */
+  static ObjectStreamBenchServer start(Path shared, TlsContext tlsContext) {
+    return new ObjectStreamBenchServer(
+        new StreamSettings(
+            shared,
+            WINDOW_BYTES,
+            64,
+            4096,
+            Duration.ofSeconds(5),
+            Duration.ofSeconds(3),
+            Duration.ofSeconds(3),
+            Duration.ofSeconds(2),
+            Duration.ofMinutes(1),
+            1024,
+            256 << 20,
+            1408,
+            tlsContext));
+  }
+
+  StreamSettings settings() {
+    return settings;
+  }
+
+  StreamEndpoint endpoint() {
+    return server.endpoint();
+  }
+
+  private void serve(ObjectRequest r, MemorySegment payload, ObjectResponder responder) {
+    switch (r.kind()) {
+      case WRITE -> {
+        if (PayloadStamper.isStamped(payload, r.object())) {
+          responder.ok(MemorySegment.NULL, INCARNATION);
+        } else {
+          responder.failed(Errno.EIO, "payload " + r.object() + " has wrong data");
+        }
+      }
+      case READ -> {
+        MemorySegment part = content.asSlice(0, r.lengthBytes());
+        PayloadStamper.stamp(part, r.object());
+        responder.ok(part, INCARNATION);
+      }
+      case PUNCH, SHOW, BATCH ->
+          responder.failed(Errno.EOPNOTSUPP, "the streams' benchmark only reads and writes");
+    }
+  }
+
+  @Override
+  public void close() {
+    server.close();
+  }
+}

@@ -1,0 +1,335 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.access.AsyncResults;
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.FileType;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.AttributeUpdateRules;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.delegation.Foreseen;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.succession.Memo;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Completes each metadata change locally if write-back allows it, and otherwise sends it to the
+ * MRC.
+ *
+ * @param backlogs empty if all changes go to the MRC
+ */
+public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWriteBack> backlogs) {
+  /** The outcome of an attempt to buffer a create. */
+  public sealed interface CreateOutcome {
+    /**
+     * The create is buffered. The backlog reports the file's one open to the MRC; see {@link
+     * MetadataWriteBack#closeLocally}.
+     */
+    record Buffered(FileDescription file) implements CreateOutcome {}
+
+    /** A previous process has created the file for the same request. */
+    record AlreadyApplied(long inode) implements CreateOutcome {}
+
+    /** The caller must send the create to the MRC. */
+    record NotBuffered() implements CreateOutcome {}
+  }
+
+  private static <T> CompletionStage<Result<T>> completed(T value) {
+    return CompletableFuture.completedFuture(Result.ok(value));
+  }
+
+  private PartitionId partition(long inode) {
+    return PartitionId.ofInode(volume, inode);
+  }
+
+  /**
+   * Buffers a change, finds it already applied, or sends it to the MRC.
+   *
+   * @param alreadyApplied receives the inode if a previous process buffered the change and died
+   */
+  private <T> CompletionStage<Result<T>> change(
+      long inode,
+      MetadataWriteBack.Kind kind,
+      Memo memo,
+      MetadataWriteBack.LocalOperation operation,
+      Function<Foreseen, T> deferred,
+      LongFunction<CompletionStage<Result<T>>> alreadyApplied,
+      Supplier<CompletionStage<Result<T>>> atMrc) {
+    if (backlogs.isPresent()
+        && kind != MetadataWriteBack.Kind.REPORT
+        && backlogs.get().refused().isLost(inode)) {
+      return CompletableFuture.completedFuture(RefusedChangeTracker.error(inode));
+    }
+    if (backlogs.isEmpty() || memo.before().filter(note -> !note.isDeferred()).isPresent()) {
+      return atMrc.get();
+    }
+    if (memo.before().isEmpty()) {
+      return backlogs
+          .get()
+          .defer(partition(inode), kind, memo, operation)
+          .thenCompose(
+              change -> change.isPresent() ? completed(deferred.apply(change.get())) : atMrc.get());
+    }
+    Memo.Note note = memo.before().get();
+    return backlogs
+        .get()
+        .isApplied(partition(inode), note)
+        .thenCompose(
+            taken ->
+                switch (taken) {
+                  case Result.Ok<Boolean>(Boolean isApplied) ->
+                      isApplied ? alreadyApplied.apply(note.b()) : atMrc.get();
+                  case Result.Failed<Boolean> f -> CompletableFuture.completedFuture(f.as());
+                });
+  }
+
+  private CompletionStage<Result<Attributes>> addName(
+      Mrc by,
+      long parent,
+      Name name,
+      MetadataWriteBack.LocalOperation operation,
+      Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
+    Memo memo = Memo.ofCall();
+    var unused = forgetRefusal(parent, name);
+    return change(
+        parent,
+        MetadataWriteBack.Kind.PLAIN,
+        memo,
+        operation,
+        Foreseen::attributes,
+        inode -> mrc.ask(partition(inode), r -> new VolumeCommand.GetAttributes(inode, r)),
+        () -> by.once(partition(parent), memo, command));
+  }
+
+  /** Returns whether an earlier creation of the name was refused. */
+  private boolean forgetRefusal(long parent, Name name) {
+    return backlogs.isPresent() && backlogs.get().refused().forgetName(parent, name);
+  }
+
+  private CompletionStage<Result<Done>> removeName(
+      long parent,
+      Name name,
+      Memo memo,
+      MetadataWriteBack.LocalOperation operation,
+      Runnable beforeMrc,
+      Function<ActorRef<Result<Done>>, VolumeCommand.Repeatable> command) {
+    if (forgetRefusal(parent, name)) {
+      return CompletableFuture.completedFuture(RefusedChangeTracker.error(parent));
+    }
+    Function<Done, CompletionStage<Result<Done>>> atMrc =
+        checked -> {
+          beforeMrc.run();
+          return mrc.across().once(partition(parent), memo, command);
+        };
+    return change(
+        parent,
+        MetadataWriteBack.Kind.PLAIN,
+        memo,
+        operation,
+        change -> Done.DONE,
+        inode -> completed(Done.DONE),
+        () ->
+            AsyncResults.then(
+                backlogs
+                    .map(b -> b.checkRemoval(parent, name))
+                    .orElseGet(() -> completed(Done.DONE)),
+                atMrc));
+  }
+
+  private static int modeOf(FileType type, int mode) {
+    return type.bits() | (mode & FileType.PERMISSION_MASK);
+  }
+
+  /** Creates a regular file and leaves it open. */
+  public CompletionStage<Result<CreateOutcome>> create(
+      long parent, Name name, int mode, Caller caller, Memo memo) {
+    var unused = forgetRefusal(parent, name);
+    return this.<CreateOutcome>change(
+        parent,
+        MetadataWriteBack.Kind.OPENING,
+        memo,
+        (f, places) ->
+            f.make(
+                parent, name, modeOf(FileType.REGULAR, mode), 0, caller, Optional.empty(), places),
+        change ->
+            new CreateOutcome.Buffered(
+                new FileDescription(
+                    change.attributes(),
+                    ((Deferred.Make) change.change()).xlocs(),
+                    Optional.empty())),
+        inode -> completed(new CreateOutcome.AlreadyApplied(inode)),
+        () -> completed(new CreateOutcome.NotBuffered()));
+  }
+
+  public CompletionStage<Result<Attributes>> makeNode(
+      long parent, Name name, int mode, int rdev, Caller caller) {
+    Optional<FileType> type =
+        Arrays.stream(FileType.values())
+            .filter(
+                t ->
+                    t.bits() == (mode & FileType.MASK)
+                        && t != FileType.DIRECTORY
+                        && t != FileType.SYMLINK)
+            .findAny();
+    return addName(
+        mrc,
+        parent,
+        name,
+        (f, places) ->
+            type.flatMap(
+                t -> f.make(parent, name, modeOf(t, mode), rdev, caller, Optional.empty(), places)),
+        r -> new VolumeCommand.MakeNode(parent, name, mode, rdev, caller, r));
+  }
+
+  public CompletionStage<Result<Attributes>> makeDirectory(
+      long parent, Name name, int mode, Caller caller) {
+    return addName(
+        mrc,
+        parent,
+        name,
+        (f, places) ->
+            f.make(
+                parent,
+                name,
+                modeOf(FileType.DIRECTORY, mode),
+                0,
+                caller,
+                Optional.empty(),
+                places),
+        r -> new VolumeCommand.MakeDirectory(parent, name, mode, caller, r));
+  }
+
+  public CompletionStage<Result<Attributes>> makeSymlink(
+      long parent, Name name, byte[] target, Caller caller) {
+    return addName(
+        mrc,
+        parent,
+        name,
+        (f, places) ->
+            target.length == 0 || target.length > AttributeUpdateRules.MAX_TARGET_BYTES
+                ? Optional.empty()
+                : f.make(
+                    parent,
+                    name,
+                    modeOf(FileType.SYMLINK, 0777),
+                    0,
+                    caller,
+                    Optional.of(target),
+                    places),
+        r -> new VolumeCommand.MakeSymlink(parent, name, target, caller, r));
+  }
+
+  public CompletionStage<Result<Attributes>> link(long inode, long parent, Name name) {
+    return addName(
+        mrc.across(),
+        parent,
+        name,
+        (f, places) -> f.link(inode, parent, name),
+        r -> new VolumeCommand.Link(inode, parent, name, r));
+  }
+
+  /**
+   * Removes a name.
+   *
+   * @param beforeMrc runs first if the request goes to the MRC
+   */
+  public CompletionStage<Result<Done>> unlink(long parent, Name name, Runnable beforeMrc) {
+    return removeName(
+        parent,
+        name,
+        Memo.ofCall(),
+        (f, places) -> f.unlink(parent, name),
+        beforeMrc,
+        r -> new VolumeCommand.Unlink(parent, name, r));
+  }
+
+  public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
+    boolean mayDefer = backlogs.filter(MetadataWriteBack::defersRemoveDirectory).isPresent();
+    return removeName(
+        parent,
+        name,
+        Memo.ofCall(),
+        (f, places) -> mayDefer ? f.removeDirectory(parent, name) : Optional.empty(),
+        () -> {},
+        r -> new VolumeCommand.RemoveDirectory(parent, name, r));
+  }
+
+  /**
+   * Renames a directory entry.
+   *
+   * @param beforeMrc runs first if the request goes to the MRC
+   */
+  public CompletionStage<Result<Done>> rename(
+      long parent,
+      Name name,
+      long newParent,
+      Name newName,
+      RenameMode mode,
+      Memo memo,
+      Runnable beforeMrc) {
+    var unused = forgetRefusal(newParent, newName);
+    return removeName(
+        parent,
+        name,
+        memo,
+        (f, places) ->
+            mode == RenameMode.REPLACE || mode == RenameMode.NO_REPLACE
+                ? f.rename(parent, name, newParent, newName, mode.mayReplace())
+                : Optional.empty(),
+        beforeMrc,
+        r -> new VolumeCommand.Rename(parent, name, newParent, newName, mode, r));
+  }
+
+  private CompletionStage<Result<Attributes>> changeInode(
+      long inode,
+      MetadataWriteBack.Kind kind,
+      Memo memo,
+      MetadataWriteBack.LocalOperation operation,
+      Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
+    Supplier<CompletionStage<Result<Attributes>>> atMrc =
+        () -> mrc.about(inode).once(partition(inode), memo, command);
+    return change(inode, kind, memo, operation, Foreseen::attributes, same -> atMrc.get(), atMrc);
+  }
+
+  public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
+    return setAttributes(inode, change, Memo.NONE);
+  }
+
+  /** Changes attributes on behalf of the request's user. */
+  public CompletionStage<Result<Attributes>> setAttributes(
+      long inode, AttributeChange change, Memo memo) {
+    return changeInode(
+        inode,
+        MetadataWriteBack.Kind.PLAIN,
+        memo.blank(),
+        (f, places) -> f.setAttributes(inode, change),
+        r -> new VolumeCommand.SetAttributes(inode, change, r));
+  }
+
+  /** See {@link VolumeCommand.ReportSize}. */
+  public CompletionStage<Result<Attributes>> reportSize(
+      long inode, int epoch, long sizeBytes, FileTime mtime, boolean clearPrivileges) {
+    return changeInode(
+        inode,
+        MetadataWriteBack.Kind.REPORT,
+        Memo.NONE,
+        (f, places) -> f.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges),
+        r -> new VolumeCommand.ReportSize(inode, epoch, sizeBytes, mtime, clearPrivileges, r));
+  }
+}

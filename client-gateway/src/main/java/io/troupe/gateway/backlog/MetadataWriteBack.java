@@ -1,0 +1,467 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.delegation.Claimed;
+import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.Taken;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.delegation.Forecast;
+import io.troupe.gateway.delegation.Foreseen;
+import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.ports.MrcSyncedClock;
+import io.troupe.gateway.succession.Memo;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Manages the backlogs of one client in one volume. No change is buffered before {@link #enable}.
+ * Thread-safe.
+ */
+public final class MetadataWriteBack {
+  private static final Result<Done> OK = Result.ok(Done.DONE);
+
+  /** Longer than an attempt to take a mount over. */
+  private static final Duration RECOVERED_OPEN_RETENTION = Duration.ofMinutes(2);
+
+  /**
+   * One attempt each for backlog space, an exclusive delegation, inode numbers, an allowance, and
+   * the change itself.
+   */
+  private static final int MAX_ATTEMPTS = 5;
+
+  /**
+   * The dependencies of metadata write-back.
+   *
+   * @param mrc an MRC client without delegations, which waits for no backlog
+   */
+  public record WriteBackContext(
+      VolumeId volume,
+      ClusterPort cluster,
+      Mrc mrc,
+      Holder holder,
+      Timer timer,
+      MrcSyncedClock clock,
+      Supplier<BacklogOpenTracker> opens) {
+    boolean hasQuotas() {
+      return cluster.has(volume, VolumeFeature.QUOTAS);
+    }
+  }
+
+  /** Computes the result of a change from the cache. */
+  interface LocalOperation {
+    Optional<Foreseen> apply(Forecast forecast, Supplier<Optional<Forecast.Place>> places);
+  }
+
+  /** How the backlog treats a change. */
+  enum Kind {
+    PLAIN,
+    /** Creates a file and leaves it open. */
+    OPENING,
+    /** Results from data writes. */
+    REPORT
+  }
+
+  private record PartitionState(
+      BacklogFlusher flusher, ReservedInodePool numbers, QuotaAllowancePool allowances) {}
+
+  private record ChangeRequest(
+      PartitionId partition,
+      PartitionState partitionState,
+      Kind kind,
+      Memo memo,
+      LocalOperation operation) {}
+
+  private record Configuration(BacklogShelf store, ChangeBurstDetector pace) {}
+
+  private final WriteBackContext context;
+  private final Map<Integer, Optional<PartitionState>> partitions = new ConcurrentHashMap<>();
+
+  private final RefusedChangeTracker refused = new RefusedChangeTracker();
+  private volatile Optional<Configuration> configuration = Optional.empty();
+
+  public MetadataWriteBack(WriteBackContext context) {
+    this.context = context;
+  }
+
+  /**
+   * Enables write-back.
+   *
+   * @param burstThreshold changes are buffered after this many, each within a second of the
+   *     previous one
+   */
+  public void enable(BacklogShelf store, int burstThreshold) {
+    configuration = Optional.of(new Configuration(store, new ChangeBurstDetector(burstThreshold)));
+  }
+
+  private Stream<BacklogFlusher> flushers() {
+    return partitions.values().stream().flatMap(Optional::stream).map(PartitionState::flusher);
+  }
+
+  private Optional<BacklogFlusher> flusher(int partition) {
+    return partitions.getOrDefault(partition, Optional.empty()).map(PartitionState::flusher);
+  }
+
+  /** Tries to buffer a change; completes with empty if the caller must send it to the MRC. */
+  CompletionStage<Optional<Foreseen>> defer(
+      PartitionId partition, Kind kind, Memo memo, LocalOperation operation) {
+    return configuration
+        .filter(d -> d.pace().isBurst(context.timer().nanos(), kind != Kind.REPORT))
+        .filter(d -> context.holder().areTaken() && context.mrc().syncsLater() && mayDefer())
+        .flatMap(
+            d ->
+                partitions.computeIfAbsent(
+                    partition.number(), number -> openPartition(d.store(), partition)))
+        .filter(partitionState -> partitionState.flusher().isAccepting())
+        .map(
+            partitionState ->
+                attempt(
+                    new ChangeRequest(partition, partitionState, kind, memo, operation),
+                    MAX_ATTEMPTS))
+        .orElseGet(MetadataWriteBack::none);
+  }
+
+  /** MRCs of release 0.2 neither authorize, charge nor audit buffered changes. */
+  private boolean mayDefer() {
+    return context.cluster().grant().map(Grant::writes).orElse(true)
+        && (context.cluster().view().protocol() >= Protocol.BULK_TRANSFERS
+            || !(context.mrc().isWatched(context.volume()) || context.hasQuotas()));
+  }
+
+  /**
+   * MRCs of release 0.2 do not know {@link io.troupe.actors.delegation.Deferred.RemoveDirectory}.
+   */
+  boolean defersRemoveDirectory() {
+    return context.cluster().view().protocol() >= Protocol.BULK_TRANSFERS;
+  }
+
+  /**
+   * Issues a voucher from this mount's allowance; completes with false if the caller must ask the
+   * MRC.
+   *
+   * @param heldBytes the end offset that the writer's current voucher covers
+   */
+  public CompletionStage<Boolean> issueVoucher(
+      VolumeCommand.Writer writer, int truncateEpoch, long heldBytes, long reachBytes) {
+    return deferVoucherChange(
+        writer, (f, places) -> f.vouch(writer, truncateEpoch, heldBytes, reachBytes));
+  }
+
+  /** Shortens a voucher; completes with false if the caller must send this to the MRC. */
+  public CompletionStage<Boolean> returnVoucher(VolumeCommand.Writer writer, long reachBytes) {
+    return deferVoucherChange(writer, (f, places) -> f.returnVoucher(writer, reachBytes));
+  }
+
+  private CompletionStage<Boolean> deferVoucherChange(
+      VolumeCommand.Writer writer, LocalOperation operation) {
+    return defer(
+            PartitionId.ofInode(context.volume(), writer.inode()),
+            Kind.REPORT,
+            Memo.NONE,
+            operation)
+        .thenApply(Optional::isPresent);
+  }
+
+  private static CompletionStage<Optional<Foreseen>> none() {
+    return CompletableFuture.completedFuture(Optional.empty());
+  }
+
+  private Optional<PartitionState> openPartition(BacklogShelf store, PartitionId partition) {
+    return store
+        .begin(partition.number(), context.holder().id())
+        .map(this::flusher)
+        .map(
+            flusher ->
+                new PartitionState(
+                    flusher,
+                    new ReservedInodePool(context, partition),
+                    new QuotaAllowancePool(context, partition, flusher)));
+  }
+
+  private CompletionStage<Optional<Foreseen>> attempt(ChangeRequest request, int tries) {
+    BacklogFlusher flusher = request.partitionState().flusher();
+    Optional<CompletionStage<?>> capacity = tries > 1 ? flusher.awaitCapacity() : Optional.empty();
+    if (capacity.isPresent()) {
+      return capacity.get().thenCompose(waited -> attempt(request, tries - 1));
+    }
+    AtomicBoolean lacksNumbers = new AtomicBoolean();
+    Supplier<Optional<Forecast.Place>> places =
+        () -> {
+          Optional<Forecast.Place> place = request.partitionState().numbers().take();
+          lacksNumbers.set(place.isEmpty());
+          return place;
+        };
+    List<Foreseen.Cost> uncovered = new ArrayList<>(1);
+    Holder.Deferral outcome =
+        context
+            .holder()
+            .defer(
+                request.partition().number(),
+                flusher.notBeforeLast(FileTime.of(context.clock().instant())),
+                request.memo().uid(),
+                forecast -> request.operation().apply(forecast, places),
+                change -> add(request, change, uncovered::add));
+    if (outcome instanceof Holder.Deferral.Made(Foreseen change)) {
+      request.partitionState().numbers().prefetch();
+      flusher.sendOrSchedule();
+      return CompletableFuture.completedFuture(Optional.of(change));
+    }
+    if (tries > 1 && !uncovered.isEmpty()) {
+      return request
+          .partitionState()
+          .allowances()
+          .requestMore(uncovered.getFirst())
+          .thenCompose(isGranted -> isGranted ? attempt(request, tries - 1) : none());
+    }
+    if (tries == 1 || !(lacksNumbers.get() || outcome instanceof Holder.Deferral.Unclaimed)) {
+      return none();
+    }
+    return (outcome instanceof Holder.Deferral.Unclaimed wanted
+            ? claim(request.partition(), wanted)
+            : request.partitionState().numbers().requestMore())
+        .thenCompose(
+            isAnswered -> {
+              if (!isAnswered) {
+                flusher.pause();
+              }
+              return isAnswered ? attempt(request, tries - 1) : none();
+            });
+  }
+
+  /**
+   * Adds a change to the backlog, if the mount has the quota for it.
+   *
+   * @param uncovered receives the cost if no allowance covers it
+   */
+  private boolean add(ChangeRequest request, Foreseen change, Consumer<Foreseen.Cost> uncovered) {
+    BooleanSupplier add =
+        () ->
+            request
+                .partitionState()
+                .flusher()
+                .add(change, request.kind() == Kind.OPENING, request.memo());
+    Optional<Foreseen.Cost> cost =
+        change.cost().filter(c -> !c.amount().isNone() && context.hasQuotas());
+    if (cost.isEmpty()) {
+      return add.getAsBoolean();
+    }
+    if (request.partitionState().allowances().covers(cost.get())) {
+      return request.partitionState().allowances().draw(cost.get(), add);
+    }
+    uncovered.accept(cost.get());
+    return false;
+  }
+
+  private CompletionStage<Boolean> claim(PartitionId partition, Holder.Deferral.Unclaimed wanted) {
+    Instant asked = context.clock().localInstant();
+    return context
+        .holder()
+        .claim(partition, wanted)
+        .thenApply(
+            result -> {
+              if (result instanceof Result.Ok<Claimed>(Claimed claimed)) {
+                context.clock().onReply(asked, claimed.at());
+              }
+              return result instanceof Result.Ok<Claimed>;
+            });
+  }
+
+  /** Whether the MRC has applied the change whose id a previous process saved. */
+  CompletionStage<Result<Boolean>> isApplied(PartitionId partition, Memo.Note note) {
+    CompletionStage<Result<Taken>> answer =
+        context
+            .mrc()
+            .once(
+                partition,
+                r ->
+                    new VolumeCommand.HandOver(
+                        note.a(),
+                        note.d(),
+                        List.of(),
+                        List.of(),
+                        context.opens().get().session(),
+                        r));
+    return answer.thenApply(
+        result ->
+            result.map(
+                t -> t.upTo() >= note.d() && (t.refusedFrom() == 0 || t.refusedFrom() > note.d())));
+  }
+
+  /** See {@link io.troupe.gateway.delegation.Writes#handOver}. */
+  public CompletionStage<Result<Done>> flush(int partition) {
+    return flusher(partition)
+        .map(BacklogFlusher::flush)
+        .orElseGet(() -> CompletableFuture.completedFuture(OK));
+  }
+
+  /** See {@link BacklogFlusher#flushAndSync}. */
+  public CompletionStage<Result<Boolean>> flushAndSync(int partition) {
+    return flusher(partition)
+        .map(BacklogFlusher::flushAndSync)
+        .orElseGet(() -> CompletableFuture.completedFuture(Result.ok(false)));
+  }
+
+  /**
+   * Appends the size report of an fsync to the backlog if that still has the file's create, so that
+   * one synced commit has both. For any other file, the backlog would begin to wait for its OSDs.
+   *
+   * @return empty if the report has still to be sent by itself
+   */
+  public CompletionStage<Result<Optional<Attributes>>> reportDurably(
+      long inode, int truncateEpoch, long sizeBytes, FileTime mtime, boolean clearPrivileges) {
+    PartitionId partition = PartitionId.ofInode(context.volume(), inode);
+    if (!isUnsent(inode)) {
+      return notReported();
+    }
+    long refusedBefore = refused.batches();
+    return defer(
+            partition,
+            Kind.REPORT,
+            Memo.NONE,
+            (f, places) -> f.reportSize(inode, truncateEpoch, sizeBytes, mtime, clearPrivileges))
+        .thenCompose(
+            report ->
+                report
+                    .map(r -> syncReport(partition, r.attributes(), refusedBefore))
+                    .orElseGet(MetadataWriteBack::notReported));
+  }
+
+  private CompletionStage<Result<Optional<Attributes>>> syncReport(
+      PartitionId partition, Attributes reported, long refusedBefore) {
+    return flushAndSync(partition.number())
+        .thenApply(
+            result ->
+                result.map(
+                    isSynced ->
+                        isSynced && refused.batches() == refusedBefore
+                            ? Optional.of(reported)
+                            : Optional.empty()));
+  }
+
+  private static CompletionStage<Result<Optional<Attributes>>> notReported() {
+    return CompletableFuture.completedFuture(Result.ok(Optional.empty()));
+  }
+
+  /** Returns the partitions that have unflushed changes. */
+  public List<Integer> dirtyPartitions() {
+    List<Integer> dirtyPartitions = new ArrayList<>(1);
+    partitions.forEach(
+        (partition, partitionState) -> {
+          if (partitionState.isPresent() && partitionState.get().flusher().isDirty()) {
+            dirtyPartitions.add(partition);
+          }
+        });
+    return dirtyPartitions;
+  }
+
+  /** Closes the open that created a file; returns false if the caller must notify the MRC. */
+  public boolean closeLocally(long inode) {
+    return flusher(PartitionId.numberOf(inode)).filter(c -> c.closeLocally(inode)).isPresent();
+  }
+
+  /** Whether the create of an open file is still to be sent to the MRC. */
+  public boolean isUnsent(long inode) {
+    return flusher(PartitionId.numberOf(inode)).filter(c -> c.isUnsent(inode)).isPresent();
+  }
+
+  public RefusedChangeTracker refused() {
+    return refused;
+  }
+
+  /**
+   * Fails once if this mount's creation of the name was refused. The program that removes or
+   * renames its lock file would otherwise take away the lock of the client that has the name now.
+   */
+  CompletionStage<Result<Done>> checkRemoval(long directory, Name name) {
+    CompletionStage<Result<Done>> flushed =
+        context.holder().isDeferred(DelegationKeys.ofName(directory, name))
+            ? flush(PartitionId.numberOf(directory))
+            : CompletableFuture.completedFuture(OK);
+    return flushed.thenApply(
+        r -> refused.forgetName(directory, name) ? RefusedChangeTracker.error(directory) : r);
+  }
+
+  private BacklogFlusher flusher(BacklogShelf.Entry entry) {
+    return new BacklogFlusher(context, entry, refused);
+  }
+
+  /**
+   * Replays the backlogs of dead processes. The files that they created stay open for a while,
+   * because a process that takes such a mount over may find one of them open and unlinked.
+   *
+   * @param dead see {@link BacklogShelf#abandoned}
+   * @return EIO if some changes remain unflushed
+   */
+  public CompletionStage<Result<Done>> recover(BacklogShelf store, OptionalLong dead) {
+    CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(OK);
+    for (BacklogShelf.Entry entry : store.abandoned(dead)) {
+      all = all.thenCombine(recover(entry), (a, b) -> a instanceof Result.Ok<Done> ? b : a);
+    }
+    return all;
+  }
+
+  private CompletionStage<Result<Done>> recover(BacklogShelf.Entry entry) {
+    BacklogFlusher flusher = flusher(entry);
+    Set<Long> open = flusher.uncountedOpens();
+    return flusher
+        .flush()
+        .thenApply(
+            result -> {
+              if (result instanceof Result.Ok<Done>) {
+                releaseClaims(entry, flusher);
+              } else {
+                flusher.close();
+              }
+              context
+                  .timer()
+                  .after(
+                      RECOVERED_OPEN_RETENTION, () -> open.forEach(context.opens().get()::close));
+              return result;
+            });
+  }
+
+  /**
+   * Runs in the background, so that an unavailable partition with an empty backlog delays no mount.
+   */
+  private void releaseClaims(BacklogShelf.Entry entry, BacklogFlusher flusher) {
+    long holder = entry.file().holder();
+    CompletionStage<Result<Done>> released =
+        context
+            .mrc()
+            .ask(
+                new PartitionId(context.volume(), entry.partition()),
+                r -> new VolumeCommand.EndTerm(holder, VolumeCommand.EndTerm.CLAIMS_ONLY, r));
+    var unused = released.whenComplete((result, failure) -> flusher.close());
+  }
+
+  /** Disables write-back. Unflushed changes are left for the next mount. */
+  public void close() {
+    configuration = Optional.empty();
+    flushers().forEach(BacklogFlusher::close);
+  }
+}

@@ -1,0 +1,130 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Name;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * The inodes and names whose buffered changes the MRC has refused, so that the programs that use
+ * them get EIO and no others do. Thread-safe.
+ */
+public final class RefusedChangeTracker {
+  /**
+   * The limit of each set, enough for several full backlogs. The oldest entries are dropped first.
+   */
+  private static final int MAX_ENTRIES = 1 << 14;
+
+  private record EntryName(long directory, Name name) {}
+
+  private final SequencedSet<Long> neverCreated = new LinkedHashSet<>();
+  private final SequencedSet<Long> unreported = new LinkedHashSet<>();
+
+  /** Names that a program believes to have created, and that may be another client's by now. */
+  private final SequencedSet<EntryName> names = new LinkedHashSet<>();
+
+  private final AtomicLong batches = new AtomicLong();
+  private Consumer<Set<Long>> listener = inodes -> {};
+
+  /** Sets the listener for the inodes of each refusal. It is called under this object's monitor. */
+  public synchronized void onRefusal(Consumer<Set<Long>> listener) {
+    this.listener = listener;
+  }
+
+  /** The error of a call on an affected inode. */
+  public static <T> Result<T> error(long inode) {
+    return Result.failed(
+        Errno.EIO,
+        "the MRC has refused buffered changes of inode "
+            + inode
+            + "; see event=change-refused in the mount's log, and repeat them");
+  }
+
+  /** The number of batches with refused changes so far. */
+  public long batches() {
+    return batches.get();
+  }
+
+  /**
+   * Records changes, in their order.
+   *
+   * @param isCertain false if an older MRC has reported a conflict without naming the change
+   */
+  synchronized void add(List<Deferred.Mutation> changes, boolean isCertain) {
+    for (Deferred.Mutation change : changes) {
+      change.guardedBy().forEach(inode -> remember(unreported, inode));
+      remember(unreported, change.inode());
+      if (isCertain) {
+        trackNames(change);
+      }
+    }
+    batches.incrementAndGet();
+    listener.accept(changes.stream().map(Deferred.Mutation::inode).collect(Collectors.toSet()));
+  }
+
+  private void trackNames(Deferred.Mutation change) {
+    switch (change) {
+      case Deferred.Make c -> {
+        remember(neverCreated, c.inode());
+        remember(names, new EntryName(c.parent(), c.name()));
+      }
+      case Deferred.Link c -> remember(names, new EntryName(c.parent(), c.name()));
+      case Deferred.Rename c -> {
+        names.remove(new EntryName(c.parent(), c.name()));
+        remember(names, new EntryName(c.newParent(), c.newName()));
+      }
+      case Deferred.Unlink c -> names.remove(new EntryName(c.parent(), c.name()));
+      case Deferred.RemoveDirectory c -> names.remove(new EntryName(c.parent(), c.name()));
+      case Deferred.SetAttributes _, Deferred.ReportSize _ -> {}
+    }
+  }
+
+  private static <T> void remember(SequencedSet<T> set, T entry) {
+    set.addLast(entry);
+    if (set.size() > MAX_ENTRIES) {
+      set.removeFirst();
+    }
+  }
+
+  /** Whether the inode's creation was refused, so that every call on it fails. */
+  public boolean isLost(long inode) {
+    if (batches() == 0) {
+      return false;
+    }
+    synchronized (this) {
+      return neverCreated.contains(inode);
+    }
+  }
+
+  /** Whether no fsync of the inode has reported its refused changes yet. */
+  public synchronized boolean isUnreported(long inode) {
+    return unreported.contains(inode);
+  }
+
+  /** The existing inodes for which {@link #isUnreported} holds. */
+  public synchronized List<Long> unreportedInodes() {
+    return unreported.stream().filter(inode -> !neverCreated.contains(inode)).toList();
+  }
+
+  /** Returns and clears {@link #isUnreported}, for an fsync that reports the refusal now. */
+  public synchronized boolean takeUnreported(long inode) {
+    return unreported.remove(inode);
+  }
+
+  /** Forgets that the creation of a name was refused; returns whether it was. */
+  boolean forgetName(long directory, Name name) {
+    if (batches() == 0) {
+      return false;
+    }
+    synchronized (this) {
+      return names.remove(new EntryName(directory, name));
+    }
+  }
+}

@@ -1,0 +1,111 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.delegation.Forecast;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Inode numbers and OSD placements that the MRC has reserved in advance for new inodes of one
+ * partition. Thread-safe.
+ */
+final class ReservedInodePool {
+  /** Older placements may name OSDs that have become full or gone offline. */
+  private static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** Consecutive numbers, and when they were asked for. */
+  private record Run(long first, List<XLocSet> placements, long sinceNanos) {
+    long last() {
+      return placements.isEmpty() ? 0 : first + placements.size() - 1;
+    }
+  }
+
+  private final MetadataWriteBack.WriteBackContext context;
+  private final PartitionId partition;
+  private Run current = new Run(0, List.of(), 0);
+  private Optional<Run> next = Optional.empty();
+  private int taken;
+  private boolean hasPrefetched;
+  private CompletableFuture<Boolean> pendingRequest = CompletableFuture.completedFuture(true);
+
+  ReservedInodePool(MetadataWriteBack.WriteBackContext context, PartitionId partition) {
+    this.context = context;
+    this.partition = partition;
+  }
+
+  synchronized Optional<Forecast.Place> take() {
+    if (!hasFresh() && next.isPresent()) {
+      current = next.get();
+      next = Optional.empty();
+      taken = 0;
+      hasPrefetched = false;
+    }
+    if (!hasFresh()) {
+      return Optional.empty();
+    }
+    taken++;
+    return Optional.of(
+        new Forecast.Place(current.first() + taken - 1, current.placements().get(taken - 1)));
+  }
+
+  private boolean hasFresh() {
+    return taken < current.placements().size()
+        && context.timer().nanos() - current.sinceNanos() <= MAX_AGE_NANOS;
+  }
+
+  /**
+   * Asks for the next run once a quarter of the current one is used, so that no create waits while
+   * the MRC commits a batch. To be called without a monitor.
+   */
+  void prefetch() {
+    synchronized (this) {
+      if (hasPrefetched || next.isPresent() || taken <= current.placements().size() / 4) {
+        return;
+      }
+      hasPrefetched = true;
+    }
+    var unused = requestMore();
+  }
+
+  /** Requests a run, unless a request is in flight; completes with whether one was granted. */
+  CompletionStage<Boolean> requestMore() {
+    CompletableFuture<Boolean> answered = new CompletableFuture<>();
+    long previous;
+    synchronized (this) {
+      if (!pendingRequest.isDone()) {
+        return pendingRequest;
+      }
+      pendingRequest = answered;
+      previous = next.orElse(current).last();
+    }
+    long nanos = context.timer().nanos();
+    Instant when = context.clock().localInstant();
+    CompletionStage<Result<Reserved>> answer =
+        context
+            .cluster()
+            .askVolume(
+                partition, r -> new VolumeCommand.Reserve(r, context.hasQuotas(), previous, ""));
+    var unused =
+        answer.whenComplete(
+            (result, failure) -> {
+              if (result instanceof Result.Ok<Reserved>(Reserved given)) {
+                context.clock().onReply(when, given.at());
+                onReserved(given, nanos);
+              }
+              answered.complete(result instanceof Result.Ok<Reserved>);
+            });
+    return answered;
+  }
+
+  private synchronized void onReserved(Reserved given, long nanos) {
+    next = Optional.of(new Run(given.first(), given.places(), nanos));
+  }
+}

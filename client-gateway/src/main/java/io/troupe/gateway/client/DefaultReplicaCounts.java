@@ -1,0 +1,87 @@
+package io.troupe.gateway.client;
+
+import com.typesafe.config.Config;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.volume.VolumePolicy;
+import java.util.OptionalInt;
+
+/**
+ * The replica counts of a new volume whose creator has not chosen them.
+ *
+ * @param data {@code troupe.volume.replicas}; empty for {@code auto}
+ * @param metadata {@code troupe.volume.metadata-replicas}; empty for {@code auto}
+ */
+record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
+  /** The smallest group that keeps a majority after a failure. */
+  private static final int FAULT_TOLERANT_COUNT = 3;
+
+  /** Throws EINVAL for a setting that is neither a number nor {@code auto}. */
+  static DefaultReplicaCounts of(Config config) {
+    return new DefaultReplicaCounts(
+        setting(config, "troupe.volume.replicas"),
+        setting(config, "troupe.volume.metadata-replicas"));
+  }
+
+  private static OptionalInt setting(Config config, String key) {
+    String value = config.hasPath(key) ? config.getString(key) : "auto";
+    if (value.equals("auto")) {
+      return OptionalInt.empty();
+    }
+    if (!value.matches("[0-7]")) {
+      throw new FsException(Errno.EINVAL, key + " must be auto or 1 to 7, not " + value);
+    }
+    return OptionalInt.of(Integer.parseInt(value));
+  }
+
+  int dataReplicas(VolumePolicy policy, DirectoryView view) {
+    if (!policy.hasDefaultReplicas()) {
+      return policy.replicas();
+    }
+    boolean canReplicate =
+        hasThreeHosts(view)
+            && count(view, Role.OSD) >= FAULT_TOLERANT_COUNT
+            && view.protocol() >= Protocol.SETS;
+    return Math.max(1, data.orElse(canReplicate ? FAULT_TOLERANT_COUNT : 1));
+  }
+
+  /** Odd, because an even group tolerates no more failures than the next smaller one. */
+  int metadataReplicas(VolumePolicy policy, DirectoryView view) {
+    if (metadata.isPresent()) {
+      return metadata.getAsInt();
+    }
+    if (policy.hasDefaultReplicas() && data.isEmpty()) {
+      return hasThreeHosts(view) && count(view, Role.MRC) >= FAULT_TOLERANT_COUNT
+          ? FAULT_TOLERANT_COUNT
+          : 1;
+    }
+    int online = view.online(Role.MRC).size();
+    int count = Math.clamp(online, 1, dataReplicas(policy, view));
+    if (count % 2 != 0) {
+      return count;
+    }
+    return online > count ? count + 1 : count - 1;
+  }
+
+  /** Offline nodes count: a reboot must not silently leave a new volume with one replica. */
+  private static boolean hasThreeHosts(DirectoryView view) {
+    return view.services().stream()
+            .map(ServiceStatus::record)
+            .filter(s -> s.has(Role.OSD) || s.has(Role.MRC) || s.has(Role.DIR))
+            .map(ServiceRecord::host)
+            .distinct()
+            .count()
+        >= FAULT_TOLERANT_COUNT;
+  }
+
+  private static long count(DirectoryView view, Role role) {
+    return view.services().stream()
+        .filter(s -> s.record().has(role) && !(role == Role.OSD && s.drains()))
+        .count();
+  }
+}

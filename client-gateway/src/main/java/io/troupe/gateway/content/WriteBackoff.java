@@ -1,0 +1,94 @@
+package io.troupe.gateway.content;
+
+import io.troupe.gateway.io.Retry;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The pauses between failed attempts to send the buffered writes of a file. Callers that wait for
+ * the writes time out as usual, but the writes are retried for as long as a stalled disk is waited
+ * for, because their own callers have long returned. Not thread-safe.
+ */
+final class WriteBackoff {
+  private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(2).toNanos();
+  private static final long MAX_PAUSE_NANOS = Duration.ofMillis(250).toNanos();
+
+  private final Retry limits;
+
+  /** 0 while attempts succeed. */
+  private long pauseNanos;
+
+  private boolean isPaused;
+  private boolean isTimerSet;
+  private long failingSinceNanos;
+  private long lastReplyNanos;
+
+  WriteBackoff(Retry limits) {
+    this.limits = limits;
+  }
+
+  /** The clock of the timeouts. */
+  long now() {
+    return limits.timer().awakeNanos();
+  }
+
+  boolean isFailing() {
+    return pauseNanos != 0;
+  }
+
+  boolean isPaused() {
+    return isPaused;
+  }
+
+  void succeeded() {
+    lastReplyNanos = now();
+    if (!isPaused) {
+      pauseNanos = 0;
+    }
+  }
+
+  /** Begins a pause; returns false instead if it is time to give up. */
+  boolean failed(boolean isPeerAlive) {
+    long now = now();
+    if (!isFailing()) {
+      failingSinceNanos = now;
+    }
+    if (!isFailing() || isPeerAlive) {
+      lastReplyNanos = now;
+    }
+    if (!limits.isHard() && now - failingSinceNanos > limits.longest().toNanos()) {
+      return false;
+    }
+    if (!isPaused) {
+      isPaused = true;
+      pauseNanos = Math.clamp(2 * pauseNanos, FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS);
+    }
+    return true;
+  }
+
+  /** Resets the backoff once no write is left to retry. */
+  void reset() {
+    pauseNanos = 0;
+  }
+
+  /** The length of a new pause, once; {@link #endPause} follows after that time. */
+  Optional<Duration> takePause() {
+    if (!isPaused || isTimerSet) {
+      return Optional.empty();
+    }
+    isTimerSet = true;
+    return Optional.of(Duration.ofNanos(pauseNanos));
+  }
+
+  void endPause() {
+    isPaused = false;
+    isTimerSet = false;
+  }
+
+  /** Whether a caller that has waited since then, by {@link #now}, should get an error. */
+  boolean hasTimedOut(long waitingSinceNanos) {
+    long now = now();
+    long silentNanos = Math.min(now - waitingSinceNanos, now - lastReplyNanos);
+    return isFailing() && !limits.isHard() && silentNanos > limits.limit().toNanos();
+  }
+}

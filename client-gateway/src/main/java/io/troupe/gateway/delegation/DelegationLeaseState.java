@@ -1,0 +1,47 @@
+package io.troupe.gateway.delegation;
+
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A client's delegation lease from one partition, and the recall replies that it owes. Not
+ * thread-safe.
+ */
+final class DelegationLeaseState {
+  OptionalLong number = OptionalLong.empty();
+
+  /** Grows when a lease begins that does not continue the previous one. */
+  long generation = 1;
+
+  /**
+   * The expiry is tracked on both clocks, because the monotonic one stops while a laptop sleeps.
+   */
+  long untilNanos;
+
+  long untilMillis;
+
+  /** The number of the newest answered request. Replies to older ones are ignored. */
+  long lastAnswered = Long.MIN_VALUE;
+
+  long renewalSentNanos;
+  long usedNanos;
+  boolean isRenewing;
+
+  final ExclusiveDelegationIdleTracker claims = new ExclusiveDelegationIdleTracker();
+
+  /** Recalls that are being processed, or whose reply the MRC may not have. */
+  final Set<Long> activeRecalls = new HashSet<>();
+
+  final Set<Long> acknowledgedRecalls = new LinkedHashSet<>();
+  final Set<Long> completedRecalls = new LinkedHashSet<>();
+
+  long remainingNanos(long nanos, long millis) {
+    return number.isEmpty()
+        ? 0
+        : Math.max(
+            0, Math.min(untilNanos - nanos, TimeUnit.MILLISECONDS.toNanos(untilMillis - millis)));
+  }
+}

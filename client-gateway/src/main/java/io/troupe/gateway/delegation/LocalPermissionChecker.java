@@ -1,0 +1,153 @@
+package io.troupe.gateway.delegation;
+
+import io.troupe.actors.access.AsyncResults;
+import io.troupe.actors.access.ChangeAuthorizer;
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.IdMap;
+import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.UserIdTranslator;
+import io.troupe.actors.access.UserIdentity;
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.volume.AttributeUpdateRules;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Predicts whether the MRC will authorize a buffered change under a key that maps users, with the
+ * MRC's own rules. The mount knows neither ACLs nor unmapped owners, so it assumes the worst. It
+ * sends doubtful changes synchronously, so that the gate can fail the call itself.
+ */
+record LocalPermissionChecker(DelegationCache cache, Grant grant, UserIdTranslator numbers)
+    implements ChangeAuthorizer.InodeLookup {
+  /** Stands for a user or group whose number in the cluster is not known. No key maps it. */
+  static final int UNKNOWN = -1;
+
+  /** With an ACL these bits are its mask, not the rights of the group. */
+  private static final int GROUP_BITS = 070;
+
+  /** Empty for a key that may act as any user. */
+  static Optional<LocalPermissionChecker> of(DelegationCache cache, Optional<Grant> grant) {
+    return grant.flatMap(
+        g -> UserIdTranslator.of(g).map(numbers -> new LocalPermissionChecker(cache, g, numbers)));
+  }
+
+  /** The owner that this mount will see for what a caller creates. */
+  Caller visibleOwner(Caller caller) {
+    return numbers.ownerToClient(numbers.toCluster(caller));
+  }
+
+  /** The owner in the cluster of what a caller creates in a directory. */
+  Caller ownerOfNew(Attributes directory, Caller caller) {
+    Caller in = numbers.toCluster(caller);
+    return new Caller(in.uid(), AttributeUpdateRules.groupOfNew(inCluster(directory), in));
+  }
+
+  /** Returns the attributes with the cluster's numbers of owner and group, or {@link #UNKNOWN}. */
+  Attributes inCluster(Attributes shown) {
+    Optional<DelegationCacheTable.Inode> held = cache.cachedInode(shown.inode());
+    Caller owner =
+        held.flatMap(inode -> inode.creator)
+            .filter(
+                creator ->
+                    numbers.ownerToClient(creator).equals(new Caller(shown.uid(), shown.gid())))
+            .orElseGet(
+                () ->
+                    new Caller(
+                        toClusterId(
+                            numbers.uids(),
+                            shown.uid(),
+                            held.filter(inode -> inode.hasOnlyInheritedXattrs).isPresent()),
+                        toClusterId(numbers.gids(), shown.gid(), false)));
+    return shown.withOwner(owner.uid(), owner.gid());
+  }
+
+  /**
+   * Maps a visible id to the cluster's.
+   *
+   * @param isOwn whether this mount created the inode, so that the id "nobody" hides no unmapped
+   *     user
+   */
+  private static int toClusterId(IdMap map, int shown, boolean isOwn) {
+    if (shown == IdMap.NOBODY) {
+      return isOwn && map.toCluster(shown) == IdMap.NOBODY ? IdMap.NOBODY : UNKNOWN;
+    }
+    if (shown == 0 && map.find(0).isEmpty()) {
+      return 0;
+    }
+    return map.isOfOne(shown) ? map.toCluster(shown) : UNKNOWN;
+  }
+
+  /** Whether the MRC will apply the change as the mount shows it. */
+  boolean allow(Deferred change, ActorRef<?> unanswered) {
+    return switch (change) {
+      case Deferred.Mutation c -> {
+        VolumeCommand.Change asked = c.asChange(unanswered);
+        yield new ChangeAuthorizer(grant, c.uid(), this)
+                    .authorize(asked)
+                    .toCompletableFuture()
+                    .join()
+                instanceof
+                Result.Ok<ChangeAuthorizer.AuthorizedChange>(
+                    ChangeAuthorizer.AuthorizedChange authorizedChange)
+            && hasSameVisibleEffect(asked, authorizedChange.change());
+      }
+      case Deferred.Vouch c ->
+          new ChangeAuthorizer(grant, OptionalInt.empty(), this)
+                  .authorizeWrite(c.writer().inode())
+                  .toCompletableFuture()
+                  .join()
+              instanceof Result.Ok<Protection>;
+      case Deferred.ReturnVoucher c -> true;
+    };
+  }
+
+  /** Authorization may clear set-group-id, and a new owner may be shown by another number. */
+  private boolean hasSameVisibleEffect(VolumeCommand.Change asked, VolumeCommand.Change passed) {
+    if (asked instanceof VolumeCommand.MakeNode a && passed instanceof VolumeCommand.MakeNode p) {
+      return a.mode() == p.mode();
+    }
+    if (asked instanceof VolumeCommand.SetAttributes a
+        && passed instanceof VolumeCommand.SetAttributes p) {
+      int uid = p.change().uid().orElse(0);
+      int gid = p.change().gid().orElse(0);
+      Caller shown = numbers.ownerToClient(new Caller(uid, gid));
+      return a.change().mode().equals(p.change().mode())
+          && uid != UNKNOWN
+          && gid != UNKNOWN
+          && a.change().uid().orElse(shown.uid()) == shown.uid()
+          && a.change().gid().orElse(shown.gid()) == shown.gid();
+    }
+    return true;
+  }
+
+  /** The gate checks the path of an unmapped user separately, which the mount cannot predict. */
+  @Override
+  public CompletionStage<Result<Protection>> find(UserIdentity who, long inode, Name name) {
+    return AsyncResults.then(
+        protection(inode, Math.max(0, cache.target(inode, name))),
+        found ->
+            AsyncResults.okIf(
+                !who.isNobody() || who.owns(found.attributes()), found, Errno.EACCES));
+  }
+
+  @Override
+  public CompletionStage<Result<Protection>> findUnchecked(long inode) {
+    return protection(inode, 0);
+  }
+
+  private CompletionStage<Result<Protection>> protection(long inode, long target) {
+    return cache
+        .attributes(inode)
+        .map(a -> inCluster(a).withMode(a.mode() & ~GROUP_BITS))
+        .map(a -> AsyncResults.ok(new Protection(a, new byte[0], 0, target, Optional.empty())))
+        .orElseGet(() -> AsyncResults.denied(""));
+  }
+}

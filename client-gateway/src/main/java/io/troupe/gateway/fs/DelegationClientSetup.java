@@ -1,0 +1,23 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.gateway.content.WriteBackSafetyRule;
+import io.troupe.gateway.delegation.DelegationClientSafetyRule;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * The identity and the safety rules of a client's delegation holder. Only simulators choose them,
+ * to repeat a run and to disable a rule.
+ *
+ * @param id not 0
+ */
+record DelegationClientSetup(
+    long id, Set<DelegationClientSafetyRule> rules, Set<WriteBackSafetyRule> writeBackRules) {
+  static DelegationClientSetup random() {
+    return new DelegationClientSetup(
+        ThreadLocalRandom.current().nextLong() | 1,
+        EnumSet.allOf(DelegationClientSafetyRule.class),
+        EnumSet.allOf(WriteBackSafetyRule.class));
+  }
+}

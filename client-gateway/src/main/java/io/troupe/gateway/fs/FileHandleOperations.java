@@ -1,0 +1,322 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.FileId;
+import io.troupe.gateway.content.DataWriteBack;
+import io.troupe.gateway.content.FileFlusher;
+import io.troupe.gateway.content.FileSpaceQueries;
+import io.troupe.gateway.content.FlushLevel;
+import io.troupe.gateway.content.HolePuncher;
+import io.troupe.gateway.content.OpenFileIo;
+import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.content.WriteDrainReason;
+import io.troupe.gateway.content.WriteMemoryBudget;
+import io.troupe.gateway.opens.OpenFileTable;
+import io.troupe.gateway.succession.Memo;
+import java.lang.foreign.MemorySegment;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements the operations of {@link InodeFileSystem} that take a file handle.
+ *
+ * @param clearPrivileges asks the MRC to clear a file's privileges
+ */
+record FileHandleOperations(
+    OpenFileTable files,
+    OpenFileIo content,
+    DataWriteBack writeBack,
+    FileFlusher flush,
+    FileSpaceQueries space,
+    WriteMemoryBudget memory,
+    LongFunction<CompletionStage<Result<Attributes>>> clearPrivileges) {
+  private static final Logger LOG = LoggerFactory.getLogger(FileHandleOperations.class);
+
+  /**
+   * The limit of one read or write. The windows of a wide stripe accept this much in reasonable
+   * time.
+   */
+  private static final long MAX_TRANSFER_BYTES = 64L << 20;
+
+  /** With more open files, a rename looks up its own file instead of checking all of them. */
+  private static final int MAX_SCANNED_FILES = 1024;
+
+  private static <T> CompletionStage<Result<T>> badHandle(long handle) {
+    return CompletableFuture.completedFuture(OpenFileTable.badHandle(handle));
+  }
+
+  private static <T> CompletionStage<Result<T>> tooLarge(MemorySegment memory) {
+    return CompletableFuture.completedFuture(
+        Result.failed(
+            Errno.EINVAL,
+            "offset or length out of range; one call transfers at most "
+                + MAX_TRANSFER_BYTES
+                + " bytes, not "
+                + memory.byteSize()));
+  }
+
+  CompletionStage<Result<Integer>> read(long handle, long offset, MemorySegment destination) {
+    OpenInode open = files.ofHandle(handle);
+    if (open == null) {
+      return badHandle(handle);
+    }
+    if (offset < 0 || destination.byteSize() > MAX_TRANSFER_BYTES) {
+      return tooLarge(destination);
+    }
+    return open.beforeRead(
+        offset, destination.byteSize(), () -> content.read(open, offset, destination));
+  }
+
+  CompletionStage<Result<Integer>> write(
+      long handle, long offset, MemorySegment source, boolean clearsPrivileges, boolean mayBuffer) {
+    OpenInode open = files.ofHandle(handle);
+    if (open == null) {
+      return badHandle(handle);
+    }
+    if (source.byteSize() == 0) {
+      return CompletableFuture.completedFuture(Result.ok(0));
+    }
+    if (offset < 0 || source.byteSize() > MAX_TRANSFER_BYTES) {
+      return tooLarge(source);
+    }
+    syncIfMemoryLow(open);
+    return withoutPrivileges(
+        open,
+        clearsPrivileges,
+        () ->
+            mayBuffer
+                ? writeBack.write(open, offset, source)
+                : writeBack.writeThrough(open, offset, source));
+  }
+
+  /**
+   * Syncs early, so that writers need not wait for journal space. A loss is still reported to the
+   * handles.
+   */
+  private void syncIfMemoryLow(OpenInode open) {
+    if (memory.isHalfFull() && open.hasUncommittedWrites() && !open.isFlushing()) {
+      var unused = flush.flush(open, FlushLevel.CLOSE);
+    }
+  }
+
+  CompletionStage<Result<Long>> append(
+      long handle, MemorySegment source, boolean clearsPrivileges, Memo memo) {
+    OpenInode open = files.ofHandle(handle);
+    if (open == null) {
+      return badHandle(handle);
+    }
+    if (source.byteSize() == 0) {
+      return CompletableFuture.completedFuture(Result.ok(open.content().sizeBytes()));
+    }
+    if (source.byteSize() > MAX_TRANSFER_BYTES) {
+      return tooLarge(source);
+    }
+    syncIfMemoryLow(open);
+    return withoutPrivileges(
+        open, clearsPrivileges, () -> open.beforeChange(() -> content.append(open, source, memo)));
+  }
+
+  /**
+   * Asks the MRC only if the file has privileges; otherwise every write would wait for the MRC's
+   * disk.
+   */
+  private <T> CompletionStage<Result<T>> withoutPrivileges(
+      OpenInode open, boolean clear, Supplier<CompletionStage<Result<T>>> write) {
+    if (!clear || !open.content().requestPrivilegeClear()) {
+      return write.get();
+    }
+    return clearPrivileges
+        .apply(open.file().inode())
+        .thenCompose(
+            cleared ->
+                cleared instanceof Result.Failed<Attributes> f
+                    ? CompletableFuture.completedFuture(f.as())
+                    : write.get());
+  }
+
+  CompletionStage<Result<Done>> allocate(
+      long handle, long offset, long length, boolean keepsSize, boolean clearsPrivileges) {
+    OpenInode open = files.ofHandle(handle);
+    if (open == null) {
+      return badHandle(handle);
+    }
+    if (offset < 0 || length <= 0) {
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EINVAL, "invalid offset or length"));
+    }
+    if (offset > Attributes.MAX_SIZE_BYTES - length) {
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EFBIG, "the range exceeds the maximum file size"));
+    }
+    return content
+        .revalidateSize(open, offset)
+        .thenCompose(
+            refreshed ->
+                refreshed instanceof Result.Failed<Done>
+                    ? CompletableFuture.completedFuture(refreshed)
+                    : allocate(open, offset, offset + length, keepsSize, clearsPrivileges));
+  }
+
+  private CompletionStage<Result<Done>> allocate(
+      OpenInode open, long offset, long end, boolean keepsSize, boolean clearsPrivileges) {
+    if (!space.hasFreeSpace(open, end - Math.max(offset, open.content().sizeBytes()))) {
+      return CompletableFuture.completedFuture(
+          Result.failed(
+              Errno.ENOSPC, "the OSDs of file " + open.file() + " have too little free space"));
+    }
+    return withoutPrivileges(
+        open,
+        clearsPrivileges,
+        () ->
+            keepsSize
+                ? content.quotaVoucherClient().preallocate(open, end)
+                : open.beforeChange(() -> content.extendTo(open, end)));
+  }
+
+  CompletionStage<Result<Done>> punch(
+      long handle, long offset, long length, boolean clearsPrivileges) {
+    OpenInode open = files.ofHandle(handle);
+    if (open == null) {
+      return badHandle(handle);
+    }
+    if (offset < 0 || length <= 0 || offset > Long.MAX_VALUE - length) {
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EINVAL, "invalid offset or length"));
+    }
+    return withoutPrivileges(
+        open,
+        clearsPrivileges,
+        () ->
+            open.beforeChange(
+                () -> new HolePuncher(content, flush, space).punch(open, offset, offset + length)));
+  }
+
+  CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
+    OpenInode open = files.ofHandle(handle);
+    if (open == null) {
+      return badHandle(handle);
+    }
+    // Flush first, so that writes that an OSD has lost do not appear as holes.
+    CompletionStage<Result<Done>> synced =
+        open.hasUncommittedWrites() || open.content().hasBufferedWrites()
+            ? flush.flush(open, FlushLevel.CLOSE)
+            : CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    return synced
+        .thenCompose(
+            unused ->
+                open.afterDrain(WriteDrainReason.READ, () -> content.revalidateSize(open, offset)))
+        .thenCompose(
+            refreshed ->
+                refreshed instanceof Result.Failed<Done> f
+                    ? CompletableFuture.completedFuture(f.as())
+                    : space.seek(open, offset, hole));
+  }
+
+  CompletionStage<Result<Done>> flush(long handle) {
+    Memo memo = Memo.ofCall();
+    OpenInode open = files.ofHandle(handle);
+    return open == null
+        ? badHandle(handle)
+        : flush
+            .close(open)
+            .thenApply(r -> files.withLosses(handle, open.withWriteError(r), false, memo));
+  }
+
+  CompletionStage<Result<Done>> fsync(long handle, FlushLevel how, Memo memo) {
+    OpenInode open = files.ofHandle(handle);
+    return open == null
+        ? badHandle(handle)
+        : flush
+            .flush(open, how)
+            .thenApply(r -> files.withLosses(handle, open.withWriteError(r), true, memo));
+  }
+
+  /**
+   * A quick check whether any file may have writes that are not durable.
+   *
+   * @param includesOpenFiles whether to consider open files as well as the pending syncs of closed
+   *     ones
+   */
+  boolean mayHaveUnsynced(boolean includesOpenFiles) {
+    if (files.all().size() > MAX_SCANNED_FILES) {
+      return true;
+    }
+    // In this order, because a loss moves from a flush to its file, and from there to the volume.
+    return files.all().stream()
+            .anyMatch(o -> (includesOpenFiles && !o.isClean()) || o.hasUnreportedLoss())
+        || flush.hasPendingSyncs();
+  }
+
+  /** Makes this client's writes to a file durable, whether or not it is still open. */
+  CompletionStage<Result<Done>> syncWritten(FileId file) {
+    OpenInode open = files.ofInode(file.inode());
+    if (open == null) {
+      return flush.syncPending(file);
+    }
+    CompletionStage<Result<Done>> synced =
+        open.isClean()
+            ? flush.syncPending(file)
+            : open.releasedAt().isEmpty()
+                ? flush.flush(open, FlushLevel.FSYNC)
+                : flush
+                    .flush(open, FlushLevel.CLOSE)
+                    .thenCompose(
+                        closed ->
+                            closed instanceof Result.Ok<Done>
+                                ? flush.syncPending(file)
+                                : CompletableFuture.completedFuture(closed));
+    return synced.thenApply(open::withUnreportedLoss);
+  }
+
+  /** Makes all of this client's writes durable. */
+  CompletionStage<Result<Done>> sync() {
+    List<CompletionStage<Result<Done>>> flushed = new ArrayList<>();
+    for (OpenInode open : files.all()) {
+      flushed.add(flush.flush(open, FlushLevel.FSYNC).thenApply(open::withWriteError));
+    }
+    return FileFlusher.allOf(flushed)
+        .thenCompose(
+            open ->
+                flush
+                    .syncPending()
+                    .thenApply(left -> open instanceof Result.Ok<Done> ? left : open));
+  }
+
+  /** See {@link VolumeFileSystem#report}. */
+  void report(Instant now) {
+    flush.syncPendingInBackground();
+    memory.trim();
+    writeBack.tick(files.all());
+    for (OpenInode open : files.all()) {
+      open.evictStalledWrites(now, memory);
+      content.quotaVoucherClient().returnSpare(open, false);
+      if (open.isFlushing()) {
+        flush.reportDuringFlush(open);
+        continue;
+      }
+      boolean released = open.releasedAt().isPresent();
+      boolean syncs = open.isSyncDue(now) || (memory.isHalfFull() && open.hasUncommittedWrites());
+      flush
+          .flush(open, released || syncs ? FlushLevel.CLOSE : FlushLevel.REPORT)
+          .thenAccept(
+              r -> {
+                if (r instanceof Result.Failed<Done>(Errno errno, String detail)) {
+                  LOG.debug("file={} event=report-failed errno={} {}", open.file(), errno, detail);
+                }
+                if (released) {
+                  files.flushed(open, r, now);
+                }
+              });
+    }
+  }
+}

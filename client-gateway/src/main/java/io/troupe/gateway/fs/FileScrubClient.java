@@ -1,0 +1,77 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+
+/** Asks a file's OSDs, one at a time, to read and verify all replicas of its data. */
+record FileScrubClient(
+    ClusterPort cluster, Mrc mrc, VolumeId volume, Retry retry, Predicate<OsdId> isAlive) {
+  /** Reading a few MiB of each replica may take seconds on busy disks. */
+  private static final Duration RESEND_INTERVAL = Duration.ofSeconds(20);
+
+  CompletionStage<Result<CheckedContent>> check(long inode) {
+    CompletionStage<Result<FileDescription>> s =
+        mrc.read(PartitionId.ofInode(volume, inode), r -> new VolumeCommand.Describe(inode, r));
+    return s.thenCompose(
+        result ->
+            switch (result) {
+              case Result.Failed<FileDescription> f -> completed(f.as());
+              case Result.Ok<FileDescription>(FileDescription d) ->
+                  checkRemaining(
+                      new FileId(volume, inode),
+                      d.xlocs().map(x -> x.first().osds()).orElse(List.of()),
+                      0,
+                      CheckedContent.NOTHING);
+            });
+  }
+
+  private static <T> CompletionStage<Result<T>> completed(Result<T> result) {
+    return CompletableFuture.completedFuture(result);
+  }
+
+  private CompletionStage<Result<CheckedContent>> checkRemaining(
+      FileId file, List<OsdId> osds, long fromObject, CheckedContent soFar) {
+    if (osds.isEmpty()) {
+      return completed(Result.ok(soFar));
+    }
+    OsdId osd = osds.getFirst();
+    CompletionStage<Result<ReplicaExtents>> answer =
+        retry.untilOneIsAnswered(
+            waited -> RESEND_INTERVAL,
+            () -> isAlive.test(osd),
+            left ->
+                cluster.askReplica(
+                    osd, file, r -> new ReplicaCommand.FindExtents(fromObject, r, true), left));
+    return answer.thenCompose(
+        result -> {
+          if (!(result instanceof Result.Ok<ReplicaExtents>(ReplicaExtents e))) {
+            return completed(((Result.Failed<ReplicaExtents>) result).as());
+          }
+          if (!e.checked()) {
+            return completed(
+                Result.failed(Errno.EOPNOTSUPP, "OSD " + osd + " runs an earlier version"));
+          }
+          CheckedContent all =
+              soFar.and(new CheckedContent(e.bytes(), e.mended(), e.damaged(), e.notCompared()));
+          return e.nextObject() == Long.MAX_VALUE
+              ? checkRemaining(file, osds.subList(1, osds.size()), 0, all)
+              : checkRemaining(file, osds, e.nextObject(), all);
+        });
+  }
+}

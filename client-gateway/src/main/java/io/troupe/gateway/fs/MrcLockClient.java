@@ -1,0 +1,129 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.locks.Lock;
+import io.troupe.actors.locks.LockWish;
+import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.content.FileFlusher;
+import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.locks.FileLockBackend;
+import io.troupe.gateway.opens.FileOpener;
+import io.troupe.gateway.opens.OpenFileTable;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongFunction;
+
+/**
+ * Connects a volume's file locks to the MRC and to the client's open files.
+ *
+ * @param refreshAttributes fetches the current attributes of an inode
+ */
+record MrcLockClient(
+    VolumeId volume,
+    ClusterPort cluster,
+    Mrc mrc,
+    FileOpener opener,
+    OpenFileTable files,
+    FileFlusher flusher,
+    LockFence fence,
+    LongFunction<CompletionStage<Result<Attributes>>> refreshAttributes)
+    implements FileLockBackend {
+  private PartitionId partition(long inode) {
+    return PartitionId.ofInode(volume, inode);
+  }
+
+  @Override
+  public CompletionStage<Result<Boolean>> claim(long inode, long number) {
+    return fence
+        .withLease(inode, () -> opener.claimLocks(inode, number))
+        .thenCompose(
+            claimed ->
+                claimed.equals(Result.ok(true))
+                    ? refreshAttributes.apply(inode).thenApply(r -> r.map(a -> true))
+                    : CompletableFuture.completedFuture(claimed));
+  }
+
+  @Override
+  public void onLocksLost(long inode, List<Lock> locks) {
+    fence.onLocksLost(inode, locks);
+  }
+
+  @Override
+  public boolean isLost(long inode) {
+    return fence.isLost(inode);
+  }
+
+  @Override
+  public boolean isOpen(long inode) {
+    return files.ofInode(inode) != null;
+  }
+
+  @Override
+  public void share(long inode) {
+    opener.openTracker().dropLockClaim(partition(inode), inode);
+  }
+
+  @Override
+  public boolean mayShare(long inode) {
+    return cluster.view().protocol() >= Protocol.LOCKS;
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> publish(long inode) {
+    OpenInode open = files.ofInode(inode);
+    return open == null
+        ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
+        : flusher.publish(open);
+  }
+
+  /**
+   * Refreshes the attributes after a grant, so that the new owner sees the previous owners' writes.
+   */
+  @Override
+  public CompletionStage<Result<LocksTold>> update(
+      long inode, long number, List<Lock> held, List<LockWish> requests) {
+    long epoch = opener.openTracker().leases().epoch(partition(inode));
+    Optional<Incarnation> incarnation = opener.openTracker().incarnation(partition(inode));
+    if (incarnation.isEmpty() || opener.openTracker().hasStrayClose(partition(inode), inode)) {
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EAGAIN, "the opens are being reported again"));
+    }
+    CompletionStage<Result<LocksTold>> reply =
+        cluster.askVolume(
+            partition(inode),
+            r ->
+                new VolumeCommand.TellLocks(
+                    inode,
+                    incarnation.get(),
+                    opener.openTracker().session(),
+                    number,
+                    held,
+                    requests,
+                    r,
+                    epoch));
+    return reply.thenCompose(
+        answer ->
+            answer instanceof Result.Ok<LocksTold>(LocksTold t) && !t.granted().isEmpty()
+                ? refreshAttributes.apply(inode).thenApply(a -> answer)
+                : CompletableFuture.completedFuture(answer));
+  }
+
+  @Override
+  public CompletionStage<Result<List<Lock>>> findConflicts(long inode, Lock wanted) {
+    return mrc.ask(
+        partition(inode),
+        r -> new VolumeCommand.FindLock(inode, opener.openTracker().session(), wanted, r));
+  }
+}

@@ -1,0 +1,43 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.HeldCapabilities;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Reports each open and its user to the cluster, if a gate must authorize it or the volume has an
+ * audit log.
+ */
+record OpenAuthorizationClient(
+    VolumeId volume, ClusterPort cluster, Mrc mrc, HeldCapabilities capabilities) {
+  private static final CompletionStage<Result<Done>> ALLOWED =
+      CompletableFuture.completedFuture(Result.ok(Done.DONE));
+
+  CompletionStage<Result<Done>> open(long inode, int uid, int rights) {
+    if (!mrc.isWatched(volume)) {
+      return ALLOWED;
+    }
+    FileId file = new FileId(volume, inode);
+    return cluster.grant().isPresent()
+        ? mrc.about(inode)
+            .behindDeferred(
+                file.partition(),
+                () ->
+                    mrc.whileUnanswered(() -> capabilities.open(file, OptionalInt.of(uid), rights)))
+        : mrc.about(inode)
+            .ask(
+                file.partition(),
+                r ->
+                    new VolumeCommand.Audit(
+                        AuditEntry.ofUse(Mrc.requester(OptionalInt.of(uid)), inode, rights), r));
+  }
+}

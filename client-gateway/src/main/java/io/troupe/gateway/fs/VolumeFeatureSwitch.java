@@ -1,0 +1,31 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.ports.ClusterPort;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Enables and disables the optional features of a volume. */
+public final class VolumeFeatureSwitch {
+  private VolumeFeatureSwitch() {}
+
+  /** See {@link DirectoryCommand.ChangeFeature}. */
+  public static CompletionStage<Result<Done>> change(
+      ClusterPort cluster, String volume, VolumeFeature feature, boolean isOn) {
+    return cluster.view().protocol() < Protocol.GRANTS
+        ? unsupportedByCluster()
+        : cluster.askDirectory(r -> new DirectoryCommand.ChangeFeature(volume, feature, isOn, r));
+  }
+
+  /** Returns the error for a request that older nodes would not answer. */
+  static <T> CompletionStage<Result<T>> unsupportedByCluster() {
+    return CompletableFuture.completedFuture(
+        Result.failed(
+            Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe"));
+  }
+}

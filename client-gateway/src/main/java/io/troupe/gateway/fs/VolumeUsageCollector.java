@@ -1,0 +1,134 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.VolumeUsage;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Quota;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Sums a volume's usage over its partitions. A partition that does not reply in time counts with
+ * its last known usage.
+ */
+final class VolumeUsageCollector {
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  private final VolumeId volume;
+  private final ClusterPort cluster;
+  private final PartitionBroadcaster partitionBroadcaster;
+  private final Mrc mrc;
+  private final Timer timer;
+  private final Map<PartitionId, VolumeUsage> lastKnown = new ConcurrentHashMap<>();
+
+  VolumeUsageCollector(
+      VolumeId volume,
+      ClusterPort cluster,
+      PartitionBroadcaster partitionBroadcaster,
+      Mrc mrc,
+      Timer timer) {
+    this.volume = volume;
+    this.cluster = cluster;
+    this.partitionBroadcaster = partitionBroadcaster;
+    this.mrc = mrc;
+    this.timer = timer;
+  }
+
+  /**
+   * Returns the statistics as limited by the quotas of the volume and of the inode's enclosing
+   * subtrees.
+   */
+  CompletionStage<Result<VolumeStatistics>> statistics(
+      Supplier<CompletionStage<Result<Attributes>>> inode) {
+    if (!cluster.has(volume, VolumeFeature.QUOTAS)) {
+      return statistics();
+    }
+    CompletableFuture<List<Quota>> quotas =
+        inode
+            .get()
+            .thenApply(
+                found ->
+                    Account.around(
+                        found instanceof Result.Ok<Attributes>(Attributes a)
+                            ? a.trees()
+                            : List.of()))
+            .thenCompose(
+                accounts ->
+                    partitionBroadcaster.<List<Quota>>askAll(
+                        partition ->
+                            mrc.read(partition, r -> new VolumeCommand.GetQuotas(accounts, r))))
+            .thenApply(
+                parts ->
+                    parts instanceof Result.Ok<List<List<Quota>>>(List<List<Quota>> all)
+                        ? sums(all)
+                        : List.<Quota>of())
+            .toCompletableFuture();
+    timer.after(TIMEOUT, () -> quotas.complete(List.of()));
+    return statistics()
+        .thenCombine(
+            quotas,
+            (whole, all) ->
+                whole.map(s -> all.stream().reduce(s, VolumeStatistics::limitedBy, (a, b) -> b)));
+  }
+
+  private static List<Quota> sums(List<List<Quota>> parts) {
+    return IntStream.range(0, parts.getFirst().size())
+        .mapToObj(i -> parts.stream().map(part -> part.get(i)).reduce(Quota::and).orElseThrow())
+        .toList();
+  }
+
+  /** Returns the usage and free space of the whole volume. */
+  private CompletionStage<Result<VolumeStatistics>> statistics() {
+    CompletionStage<Result<List<VolumeUsage>>> s = partitionBroadcaster.askAll(this::usageOf);
+    return s.thenApply(
+        result ->
+            result.map(
+                usages -> {
+                  long total = 0;
+                  long free = 0;
+                  for (var osd : cluster.view().online(Role.OSD)) {
+                    total += osd.record().capacityBytes();
+                    free += osd.record().freeBytes();
+                  }
+                  int copies =
+                      cluster.view().volume(volume).map(v -> v.policy().replicas()).orElse(1);
+                  return new VolumeStatistics(
+                      total / copies,
+                      free / copies,
+                      usages.stream().mapToLong(VolumeUsage::inodes).sum());
+                }));
+  }
+
+  private CompletionStage<Result<VolumeUsage>> usageOf(PartitionId partition) {
+    CompletionStage<Result<VolumeUsage>> asked = mrc.read(partition, VolumeCommand.GetUsage::new);
+    CompletableFuture<Result<VolumeUsage>> answer =
+        asked
+            .thenApply(
+                result -> {
+                  if (result instanceof Result.Ok<VolumeUsage>(VolumeUsage usage)) {
+                    lastKnown.put(partition, usage);
+                  }
+                  return result;
+                })
+            .toCompletableFuture();
+    timer.after(
+        TIMEOUT,
+        () -> answer.complete(Result.ok(lastKnown.getOrDefault(partition, new VolumeUsage(0, 0)))));
+    return answer;
+  }
+}

@@ -1,0 +1,114 @@
+package io.troupe.gateway.io;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectStreamClient;
+import io.troupe.actors.stream.TransferResult;
+import io.troupe.gateway.ports.ClusterPort;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Sends requests over object streams, to the OSD endpoints in the DIR's view. */
+public final class ObjectStreamIo implements ObjectIo {
+  private final ClusterPort cluster;
+  private final ObjectStreamClient streams;
+
+  /** Replica set members that left a request unanswered, and have not responded since. */
+  private final Set<NodeId> silent = ConcurrentHashMap.newKeySet();
+
+  public ObjectStreamIo(ClusterPort cluster, ObjectStreamClient streams) {
+    this.cluster = cluster;
+    this.streams = streams;
+  }
+
+  @Override
+  public CompletionStage<Result<TransferResult>> transfer(
+      OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
+    Optional<NodeId> node = cluster.nodeOf(osd);
+    Optional<ServiceStatus> status = node.flatMap(cluster.view()::service);
+    Optional<StreamEndpoint> endpoint = status.flatMap(s -> s.record().stream());
+    if (endpoint.isEmpty()
+        || !status.get().online()
+        || (osd.isSet() && isSilent(node.get(), endpoint.get()))) {
+      node.ifPresent(n -> cluster.refused(osd, n));
+      return CompletableFuture.completedFuture(
+          Result.failed(
+              Errno.ETIMEDOUT,
+              "OSD " + osd + (status.isEmpty() ? " is not registered" : " does not answer")));
+    }
+    if (!osd.isSet()) {
+      return streams.transfer(endpoint.get(), request, memory, timeout);
+    }
+    ReplicaReadRedirector.Master master =
+        (r, left) -> sendToMember(osd, node.get(), endpoint.get(), r, memory, left);
+    ObjectRequest setRequest = request.of(osd.set());
+    // A restricted key is not redirected, because a segment has the blocks of many files.
+    return ReplicaReadRedirector.appliesTo(request) && !cluster.isLimited()
+        ? new ReplicaReadRedirector(cluster::view, streams)
+            .read(osd.set(), endpoint.get(), setRequest, memory, timeout, master)
+        : master.ask(setRequest, timeout);
+  }
+
+  /**
+   * Requests do not wait for a silent member, which is reconnected in the background: another
+   * member may become master long before that attempt fails.
+   */
+  private boolean isSilent(NodeId member, StreamEndpoint endpoint) {
+    if (!silent.contains(member)) {
+      return false;
+    }
+    if (streams.isReachable(endpoint)) {
+      silent.remove(member);
+      return false;
+    }
+    return true;
+  }
+
+  private CompletionStage<Result<TransferResult>> sendToMember(
+      OsdId osd,
+      NodeId node,
+      StreamEndpoint endpoint,
+      ObjectRequest request,
+      MemorySegment memory,
+      Duration timeout) {
+    CompletionStage<Result<TransferResult>> answer =
+        streams.transfer(endpoint, request, memory, timeout);
+    return answer.thenApply(
+        result -> {
+          Errno errno = result instanceof Result.Failed<TransferResult> f ? f.errno() : null;
+          cluster.asked(osd, node, errno == Errno.EREMCHG);
+          if (errno == Errno.ETIMEDOUT) {
+            silent.add(node);
+          }
+          // An OSD of an older release replies EBUSY if it is not the master.
+          if (errno == Errno.EREMCHG || errno == Errno.EBUSY || errno == Errno.ETIMEDOUT) {
+            cluster.refused(osd, node);
+          }
+          return result;
+        });
+  }
+
+  @Override
+  public boolean isAlive(OsdId osd) {
+    DirectoryView view = cluster.view();
+    // The remaining members of a set without a quorum answer pings, but none of them can serve.
+    boolean lacksMajority =
+        osd.isSet() && view.set(osd.set()).filter(s -> view.spare(s) < 0).isPresent();
+    return !lacksMajority
+        && cluster.nodesOf(osd).stream()
+            .flatMap(node -> view.service(node).stream())
+            .flatMap(s -> s.record().stream().stream())
+            .anyMatch(streams::isReachable);
+  }
+}

@@ -1,0 +1,533 @@
+package io.troupe.gateway.opens;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.backlog.BacklogOpenTracker;
+import io.troupe.gateway.backlog.MetadataChangeRouter;
+import io.troupe.gateway.backlog.MetadataWriteBack;
+import io.troupe.gateway.content.FileFlusher;
+import io.troupe.gateway.content.OpenFileIo;
+import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.content.WriteDrainReason;
+import io.troupe.gateway.io.BatchingIo;
+import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.ports.MrcSyncedClock;
+import io.troupe.gateway.session.SessionLeaseRenewer;
+import io.troupe.gateway.succession.Memo;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Opens, creates and truncates files. Each open that the MRC has counted either becomes a handle or
+ * is closed again. Thread-safe.
+ */
+public final class FileOpener implements BacklogOpenTracker {
+  /** A new handle, and the file's attributes as this client must see them. */
+  public record Opened(long handle, Attributes attributes) {}
+
+  private final VolumeId volume;
+  private final Mrc mrc;
+  private final MrcSyncedClock clock;
+  private final OpenFileIo content;
+  private final FileFlusher flusher;
+  private final OpenFileTable openFileTable;
+  private final OpenCountReporter opens;
+  private final CloseBatcher closeBatcher;
+  private final TruncateClient truncateClient;
+  private final MetadataChangeRouter changes;
+  private volatile boolean closed;
+
+  /** Creates an opener. With backlogs, it may create files locally. */
+  public FileOpener(
+      VolumeId volume,
+      ClusterPort cluster,
+      Mrc mrc,
+      MrcSyncedClock clock,
+      Timer timer,
+      OpenFileIo content,
+      FileFlusher flusher,
+      OpenFileTable openFileTable,
+      ActorRef<SessionEvent> session,
+      SessionLeaseRenewer leases,
+      Optional<MetadataWriteBack> backlogs) {
+    this.changes = new MetadataChangeRouter(volume, mrc, backlogs);
+    this.volume = volume;
+    this.mrc = mrc;
+    this.clock = clock;
+    this.content = content;
+    this.flusher = flusher;
+    this.openFileTable = openFileTable;
+    this.opens = new OpenCountReporter(cluster, leases, this::incarnation, session);
+    this.closeBatcher = new CloseBatcher(timer, opens::close);
+    this.truncateClient = new TruncateClient(mrc, clock, openFileTable, opens);
+  }
+
+  /** Fetches the partition's incarnation, and adjusts the clock to the time in the reply. */
+  private CompletionStage<Result<Incarnation>> incarnation(PartitionId partition) {
+    Instant asked = clock.localInstant();
+    return mrc.incarnation(partition)
+        .thenApply(
+            result -> {
+              if (result instanceof Result.Ok<Incarnation>(Incarnation i) && i.toldMicros() != 0) {
+                clock.onReply(asked, FileTime.of(i.toldAt()));
+              }
+              return result;
+            });
+  }
+
+  /** Returns the tracker of the MRCs' open counts. */
+  public OpenCountReporter openTracker() {
+    return opens;
+  }
+
+  /** Closes the opener. Files that are opened from now on are released at once. */
+  public void close() {
+    closed = true;
+  }
+
+  /** Whether the opener is closed and has sent the closes of all files. */
+  public boolean isDone() {
+    return closed && openFileTable.isEmpty() && closeBatcher.isEmpty() && opens.isIdle();
+  }
+
+  private PartitionId partitionOf(long inode) {
+    return PartitionId.ofInode(volume, inode);
+  }
+
+  public CompletionStage<Result<Opened>> create(
+      long parent, Name name, int mode, Caller caller, boolean exclusive, boolean truncate) {
+    return create(parent, name, mode, caller, exclusive, truncate, Memo.NONE);
+  }
+
+  /** Creates a file for a request that may be resent after a takeover. */
+  public CompletionStage<Result<Opened>> create(
+      long parent,
+      Name name,
+      int mode,
+      Caller caller,
+      boolean exclusive,
+      boolean truncate,
+      Memo memo) {
+    return trackOpen(
+        since ->
+            changes
+                .create(parent, name, mode, caller, memo)
+                .thenCompose(
+                    result ->
+                        result
+                                instanceof
+                                Result.Ok<MetadataChangeRouter.CreateOutcome>(
+                                    MetadataChangeRouter.CreateOutcome createOutcome)
+                            ? switch (createOutcome) {
+                              case MetadataChangeRouter.CreateOutcome.Buffered(
+                                      FileDescription file) ->
+                                  toHandle(file, since);
+                              case MetadataChangeRouter.CreateOutcome.AlreadyApplied(long inode) ->
+                                  open(inode, false);
+                              case MetadataChangeRouter.CreateOutcome.NotBuffered not ->
+                                  memo.before().isEmpty()
+                                      ? createAtMrc(
+                                          parent, name, mode, caller, exclusive, truncate, memo,
+                                          since)
+                                      : createResent(
+                                          parent, name, mode, caller, exclusive, truncate, memo);
+                            }
+                            : failed(result)));
+  }
+
+  private CompletionStage<Result<Opened>> createResent(
+      long parent,
+      Name name,
+      int mode,
+      Caller caller,
+      boolean exclusive,
+      boolean truncate,
+      Memo memo) {
+    // Any open that the first attempt counted has ended with its process.
+    CompletionStage<Result<CreatedFile>> made =
+        mrc.once(
+            partitionOf(parent),
+            memo,
+            r ->
+                new VolumeCommand.CreateFile(
+                    parent, name, mode, caller, exclusive, Optional.empty(), r));
+    return made.thenCompose(
+        result ->
+            switch (result) {
+              case Result.Ok<CreatedFile>(CreatedFile f) ->
+                  open(f.file().attributes().inode(), truncate);
+              case Result.Failed<CreatedFile> f when f.errno() == Errno.EXDEV ->
+                  openInOtherPartition(parent, name, mode, caller, truncate);
+              case Result.Failed<CreatedFile> f -> failed(f);
+            });
+  }
+
+  public CompletionStage<Result<Opened>> open(long inode, boolean truncate) {
+    return trackOpen(
+        since -> truncate ? openAndTruncate(inode, since) : openWithoutTruncate(inode, since));
+  }
+
+  /**
+   * Opens files at the MRC. They must be in one partition and have no buffered changes. The caller
+   * must {@linkplain #adopt adopt} or {@linkplain #close(long) close} each file in the result.
+   */
+  CompletionStage<Result<List<FileDescription>>> countOpens(List<Long> inodes) {
+    PartitionId partition = partitionOf(inodes.getFirst());
+    Map<Long, Consumer<Boolean>> counting = new HashMap<>();
+    inodes.forEach(inode -> counting.put(inode, beginOpen(inode)));
+    CompletionStage<Result<List<FileDescription>>> answer =
+        mrc.about(inodes.getFirst())
+            .once(partition, r -> new VolumeCommand.OpenFiles(inodes, opens.session(), r));
+    return answer.whenComplete(
+        (result, failure) -> {
+          Set<Long> counted = new HashSet<>();
+          if (result instanceof Result.Ok<List<FileDescription>>(var files)) {
+            files.forEach(d -> counted.add(d.attributes().inode()));
+          }
+          counting.forEach((inode, outcome) -> outcome.accept(counted.contains(inode)));
+        });
+  }
+
+  /**
+   * Turns an open that the MRC has counted earlier into a handle.
+   *
+   * @param current the file's description, if it is known to be current; if not, the MRC is asked
+   */
+  CompletionStage<Result<Opened>> adopt(long inode, Supplier<Optional<FileDescription>> current) {
+    return trackOpen(
+        since ->
+            current
+                .get()
+                .map(d -> toHandle(d, since))
+                .orElseGet(() -> toHandleOrClose(inode, describeAtMrc(inode), since)));
+  }
+
+  /** Truncates a file, which need not be open. */
+  public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes, Memo memo) {
+    return truncateClient
+        .truncate(new FileId(volume, inode), sizeBytes, memo)
+        .thenApply(r -> r.map(this::applyTruncate));
+  }
+
+  private Attributes applyTruncate(FileDescription d) {
+    OpenInode open = openFileTable.ofInode(d.attributes().inode());
+    if (open != null) {
+      open.content().applyDescription(d);
+    }
+    return openFileTable.overlay(d.attributes());
+  }
+
+  /** Runs an open while recording concurrent closes, which can make the MRC's reply stale. */
+  private CompletionStage<Result<Opened>> trackOpen(
+      LongFunction<CompletionStage<Result<Opened>>> open) {
+    long since = openFileTable.beginOpen();
+    return open.apply(since).whenComplete((result, failure) -> openFileTable.endOpen(since));
+  }
+
+  private CompletionStage<Result<Opened>> createAtMrc(
+      long parent,
+      Name name,
+      int mode,
+      Caller caller,
+      boolean exclusive,
+      boolean truncate,
+      Memo memo,
+      long since) {
+    Instant asked = clock.localInstant();
+    OpenCountReporter.PendingOpen pendingOpen =
+        opens.beginOpen(partitionOf(parent), OptionalLong.empty());
+    CompletionStage<Result<CreatedFile>> s =
+        mrc.once(
+            partitionOf(parent),
+            memo,
+            r ->
+                new VolumeCommand.CreateFile(
+                    parent, name, mode, caller, exclusive, Optional.of(opens.session()), r));
+    return counted(pendingOpen, s, CreatedFile::file)
+        .thenCompose(
+            result -> {
+              if (result instanceof Result.Failed<CreatedFile> f && f.errno() == Errno.EXDEV) {
+                return openInOtherPartition(parent, name, mode, caller, truncate);
+              }
+              if (!(result instanceof Result.Ok<CreatedFile>(CreatedFile created))) {
+                return failed(result);
+              }
+              if (created.created()) {
+                clock.onReply(asked, created.file().attributes().ctime());
+              }
+              long inode = created.file().attributes().inode();
+              if (created.created() || (!truncate && created.file().xlocs().isEmpty())) {
+                return toHandle(created.file(), since);
+              }
+              // Unlike a create, a describe makes the MRC fetch the size from the file's sole
+              // writer.
+              return truncate
+                  ? truncateOpened(inode, since)
+                  : toHandleOrClose(inode, describeAtMrc(inode), since);
+            });
+  }
+
+  /** Opens an existing file in another partition, or retries the create if it was just removed. */
+  private CompletionStage<Result<Opened>> openInOtherPartition(
+      long parent, Name name, int mode, Caller caller, boolean truncate) {
+    CompletionStage<Result<Attributes>> lookup =
+        mrc.read(partitionOf(parent), r -> new VolumeCommand.Lookup(parent, name, r));
+    return lookup
+        .thenCompose(
+            found ->
+                found instanceof Result.Ok<Attributes>(Attributes a)
+                    ? open(a.inode(), truncate)
+                    : failed(found))
+        .thenCompose(
+            opened ->
+                opened instanceof Result.Failed<Opened> f && f.errno() == Errno.ENOENT
+                    ? create(parent, name, mode, caller, false, truncate)
+                    : CompletableFuture.completedFuture(opened));
+  }
+
+  private CompletionStage<Result<Opened>> openWithoutTruncate(long inode, long since) {
+    return openAtMrc(inode)
+        .thenCompose(
+            result ->
+                result instanceof Result.Ok<FileDescription>(FileDescription d)
+                    ? toHandle(d, since)
+                    : failed(result));
+  }
+
+  /** Sends the open and the truncate in parallel, since they are independent. */
+  private CompletionStage<Result<Opened>> openAndTruncate(long inode, long since) {
+    CompletionStage<Result<FileDescription>> open = openAtMrc(inode);
+    CompletionStage<Result<FileDescription>> truncated =
+        truncateClient.truncate(new FileId(volume, inode), 0, Memo.NONE);
+    return open.thenCompose(
+        result ->
+            result instanceof Result.Ok<FileDescription>
+                ? toHandleOrClose(inode, truncated, since)
+                : truncated.thenCompose(done -> failed(result)));
+  }
+
+  private CompletionStage<Result<FileDescription>> openAtMrc(long inode) {
+    OpenCountReporter.PendingOpen pendingOpen =
+        opens.beginOpen(partitionOf(inode), OptionalLong.of(inode));
+    CompletionStage<Result<FileDescription>> s =
+        mrc.about(inode)
+            .once(partitionOf(inode), r -> new VolumeCommand.OpenFile(inode, opens.session(), r));
+    return counted(pendingOpen, s, d -> d);
+  }
+
+  /** Records the outcome of an open. The MRC counts only successful opens of regular files. */
+  private <T> CompletionStage<Result<T>> counted(
+      OpenCountReporter.PendingOpen pendingOpen,
+      CompletionStage<Result<T>> answer,
+      Function<T, FileDescription> file) {
+    return answer.whenComplete(
+        (result, failure) -> {
+          if (failure == null
+              && result instanceof Result.Ok<T>(T opened)
+              && file.apply(opened).xlocs().isPresent()) {
+            opens.opened(pendingOpen, file.apply(opened).attributes().inode());
+          } else {
+            opens.failed(pendingOpen);
+          }
+        });
+  }
+
+  private CompletionStage<Result<Opened>> truncateOpened(long inode, long since) {
+    return toHandleOrClose(
+        inode, truncateClient.truncate(new FileId(volume, inode), 0, Memo.NONE), since);
+  }
+
+  private CompletionStage<Result<Opened>> toHandleOrClose(
+      long inode, CompletionStage<Result<FileDescription>> described, long since) {
+    return described.thenCompose(
+        result -> {
+          if (result instanceof Result.Ok<FileDescription>(FileDescription d)) {
+            return toHandle(d, since);
+          }
+          closeAtMrc(inode);
+          return failed(result);
+        });
+  }
+
+  private CompletionStage<Result<Opened>> toHandle(FileDescription d, long since) {
+    long inode = d.attributes().inode();
+    if (d.xlocs().isEmpty()) {
+      return CompletableFuture.completedFuture(
+          Result.failed(
+              d.attributes().isDirectory() ? Errno.EISDIR : Errno.EINVAL,
+              "inode " + inode + " is not a regular file"));
+    }
+    OptionalLong handle = openFileTable.add(new FileId(volume, inode), d, since);
+    if (handle.isEmpty()) {
+      return trackOpen(again -> toHandleOrClose(inode, describeAtMrc(inode), again));
+    }
+    OpenInode open = openFileTable.ofHandle(handle.getAsLong());
+    if (open != null) {
+      content.opened(open);
+    }
+    if (closed || open == null) { // closing the volume may have released the handle already
+      var unused = release(handle.getAsLong());
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EIO, "volume " + volume + " was closed"));
+    }
+    return CompletableFuture.completedFuture(
+        Result.ok(new Opened(handle.getAsLong(), openFileTable.overlay(d.attributes()))));
+  }
+
+  private CompletionStage<Result<FileDescription>> describeAtMrc(long inode) {
+    return mrc.about(inode).ask(partitionOf(inode), r -> new VolumeCommand.Describe(inode, r));
+  }
+
+  /** Flushes the file, and releases the handle whatever the result. */
+  public CompletionStage<Result<Done>> release(long handle) {
+    OpenInode open = openFileTable.remove(handle);
+    if (open == null) {
+      return CompletableFuture.completedFuture(OpenFileTable.badHandle(handle));
+    }
+    return flusher
+        .close(open)
+        .thenApply(
+            flushed -> {
+              openFileTable.released(open, flushed, clock.localInstant());
+              closeAtMrc(open.file().inode());
+              if (flushed instanceof Result.Ok<Done>
+                  && open.releasedAt().isPresent()
+                  && !open.isClean()) {
+                var unused =
+                    flusher
+                        .afterClose(open)
+                        .thenAccept(r -> openFileTable.flushed(open, r, clock.localInstant()));
+              }
+              return flushed;
+            });
+  }
+
+  /**
+   * Asks the MRC for the right to grant an open file's locks locally.
+   *
+   * @param number higher than that of all earlier lock requests
+   * @return false if this client has that right already
+   */
+  public CompletionStage<Result<Boolean>> claimLocks(long inode, long number) {
+    return mrc.about(inode).behindDeferred(partitionOf(inode), () -> claimLocksNow(inode, number));
+  }
+
+  private CompletionStage<Result<Boolean>> claimLocksNow(long inode, long number) {
+    PartitionId partition = partitionOf(inode);
+    if (opens.hasLockClaim(partition, inode)) {
+      return CompletableFuture.completedFuture(Result.ok(false));
+    }
+    if (openFileTable.ofInode(inode) == null) {
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EBADF, "inode " + inode + " is not open"));
+    }
+    OpenCountStateMachine.ClaimContext claimContext = opens.beginLockClaim(partition, inode);
+    CompletionStage<Result<Done>> claimed =
+        mrc.askWhen(
+            () -> !opens.isClosing(partition, inode), // a close in flight could release the locks
+            partition,
+            r ->
+                new VolumeCommand.ClaimLocks(
+                    inode, opens.session(), r, true, number, opens.leases().epoch(partition)));
+    return claimed.thenCompose(
+        answer ->
+            opens.onLockClaimReply(partition, inode, answer, claimContext)
+                ? CompletableFuture.completedFuture(answer.map(done -> true))
+                : claimLocksNow(inode, number));
+  }
+
+  private void closeAtMrc(long inode) {
+    if (changes.backlogs().filter(b -> b.closeLocally(inode)).isEmpty()) {
+      close(inode);
+    }
+  }
+
+  @Override
+  public ActorRef<SessionEvent> session() {
+    return opens.session();
+  }
+
+  @Override
+  public Consumer<Boolean> beginOpen(long inode) {
+    OpenCountReporter.PendingOpen pendingOpen =
+        opens.beginOpen(partitionOf(inode), OptionalLong.of(inode));
+    return isCounted -> {
+      if (isCounted) {
+        opens.opened(pendingOpen, inode);
+      } else {
+        opens.failed(pendingOpen);
+      }
+    };
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> awaitDataSent(Collection<Long> inodes) {
+    List<CompletionStage<Result<Done>>> drained = new ArrayList<>();
+    BatchingIo.together(
+        () -> {
+          for (long inode : inodes) {
+            OpenInode open = openFileTable.ofInode(inode);
+            if (open != null) {
+              drained.add(open.drain(WriteDrainReason.PUBLISH));
+            }
+          }
+        });
+    return FileFlusher.allOf(drained);
+  }
+
+  @Override
+  public void flushCloses(PartitionId partition) {
+    closeBatcher.send(partition);
+  }
+
+  @Override
+  public void close(long inode) {
+    PartitionId partition = partitionOf(inode);
+    closeBatcher.add(partition, inode);
+    if (closed) {
+      closeBatcher.sendAll();
+    } else if (opens.hasLockClaim(partition, inode)) {
+      closeBatcher.send(partition); // another client may want to lock it next
+    }
+  }
+
+  /** Sends the pending closes of the inode's partition, ahead of a request that depends on them. */
+  public void flushCloses(long inode) {
+    closeBatcher.send(partitionOf(inode));
+  }
+
+  private static <T> CompletionStage<Result<T>> failed(Result<?> r) {
+    return CompletableFuture.completedFuture(
+        r instanceof Result.Failed<?> f ? f.as() : Result.failed(Errno.EIO, "unexpected " + r));
+  }
+}

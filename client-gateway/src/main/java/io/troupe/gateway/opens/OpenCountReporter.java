@@ -1,0 +1,360 @@
+package io.troupe.gateway.opens;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.BackgroundTaskGuard;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.session.SessionLeaseRenewer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the MRCs' counts of this client's opens correct. A Volume holds them in memory, so they are
+ * reported again after it restarts or fails over. {@link OpenCountStateMachine} has the protocol.
+ * Thread-safe.
+ */
+public final class OpenCountReporter {
+  private static final Logger LOG = LoggerFactory.getLogger(OpenCountReporter.class);
+
+  /** An open request in flight. */
+  public static final class PendingOpen {
+    private final PartitionId partition;
+    private final OpenCountStateMachine.PendingOpen pendingOpen;
+
+    private PendingOpen(PartitionId partition, OpenCountStateMachine.PendingOpen pendingOpen) {
+      this.partition = partition;
+      this.pendingOpen = pendingOpen;
+    }
+  }
+
+  private final ClusterPort cluster;
+  private final SessionLeaseRenewer leases;
+  private final Function<PartitionId, CompletionStage<Result<Incarnation>>> incarnations;
+  private volatile ActorRef<SessionEvent> session;
+  private final Map<PartitionId, OpenCountStateMachine> partitions = new HashMap<>();
+  private volatile Runnable restartListener = () -> {};
+
+  /**
+   * Creates the reporter for a session without opens.
+   *
+   * @param incarnations fetches a Volume's incarnation without retries; used while the session is
+   *     not durable
+   */
+  public OpenCountReporter(
+      ClusterPort cluster,
+      SessionLeaseRenewer leases,
+      Function<PartitionId, CompletionStage<Result<Incarnation>>> incarnations,
+      ActorRef<SessionEvent> session) {
+    this.cluster = cluster;
+    this.leases = leases;
+    this.incarnations = incarnations;
+    this.session = session;
+  }
+
+  /** Sets the listener that reports other state to a restarted MRC. */
+  public void onMrcRestart(Runnable listener) {
+    restartListener = listener;
+  }
+
+  /** Returns the session that owns the opens. */
+  public ActorRef<SessionEvent> session() {
+    return session;
+  }
+
+  /**
+   * Moves all opens to a new session and reports them again. The old session's counts end with it.
+   */
+  public void continueAs(ActorRef<SessionEvent> next) {
+    synchronized (this) {
+      session = next;
+      partitions.values().forEach(OpenCountStateMachine::resetSession);
+    }
+    tick();
+  }
+
+  public SessionLeaseRenewer leases() {
+    return leases;
+  }
+
+  /** Distrusts all claims in a partition until {@link #report}, and returns their files. */
+  public synchronized List<Long> suspend(PartitionId partition) {
+    stateOf(partition).resetSession();
+    return stateOf(partition).claimed();
+  }
+
+  /** The MRC has revoked this client's claim on a file. */
+  public synchronized void revoked(PartitionId partition, long inode) {
+    stateOf(partition).revoked(inode);
+  }
+
+  /** Takes over the previous process's claim on an open file. */
+  public void inheritClaim(PartitionId partition, long inode) {
+    synchronized (this) {
+      stateOf(partition).inheritClaim(inode);
+    }
+    reportNextPage(partition);
+  }
+
+  /** Reports all opens and locks in a partition again. */
+  public void report(PartitionId partition, Incarnation now) {
+    synchronized (this) {
+      stateOf(partition).resetSession();
+      stateOf(partition).onIncarnation(now);
+    }
+    restartListener.run();
+    reportNextPage(partition);
+  }
+
+  /** Whether the partition has acknowledged all opens and claims. */
+  public synchronized boolean hasReported(PartitionId partition) {
+    return stateOf(partition).hasReported();
+  }
+
+  /** Returns the last known incarnation of the partition's Volume. */
+  public synchronized Optional<Incarnation> incarnation(PartitionId partition) {
+    OpenCountStateMachine p = partitions.get(partition);
+    return p == null ? Optional.empty() : p.incarnation();
+  }
+
+  /** Whether the MRC has confirmed that this client may grant the file's locks locally. */
+  public synchronized boolean hasLockClaim(PartitionId partition, long inode) {
+    OpenCountStateMachine p = partitions.get(partition);
+    return p != null && p.hasLockClaim(inode);
+  }
+
+  /**
+   * Registers a lock claim on an open file before it is sent. Pass the result to {@link
+   * #onLockClaimReply}.
+   */
+  synchronized OpenCountStateMachine.ClaimContext beginLockClaim(
+      PartitionId partition, long inode) {
+    return stateOf(partition).beginLockClaim(inode);
+  }
+
+  /** Whether the MRC has still to answer a close of the file. */
+  synchronized boolean isClosing(PartitionId partition, long inode) {
+    return stateOf(partition).isClosing(inode);
+  }
+
+  /** Whether a repeated close may still take a newer open of the file away, and its locks. */
+  public synchronized boolean hasStrayClose(PartitionId partition, long inode) {
+    return stateOf(partition).hasStrayClose(inode);
+  }
+
+  /**
+   * Drops the claim because other clients lock the file too. The MRC grants its locks from now on.
+   */
+  public synchronized void dropLockClaim(PartitionId partition, long inode) {
+    OpenCountStateMachine p = partitions.get(partition);
+    if (p != null) {
+      p.dropLockClaim(inode);
+    }
+  }
+
+  /** Handles the reply to a lock claim; returns false if the claim must be sent again. */
+  synchronized boolean onLockClaimReply(
+      PartitionId partition,
+      long inode,
+      Result<Done> answer,
+      OpenCountStateMachine.ClaimContext claimContext) {
+    boolean given = answer instanceof Result.Ok<Done>;
+    boolean refused = answer instanceof Result.Failed<Done> f && f.errno() == Errno.ENOLCK;
+    return !(given || refused) || stateOf(partition).onLockClaimReply(inode, given, claimContext);
+  }
+
+  /** Whether all opens have been reported to the MRCs. */
+  public synchronized boolean hasReportedAll() {
+    return partitions.values().stream().allMatch(OpenCountStateMachine::isReportComplete);
+  }
+
+  /** Registers an open before it is sent. The first one also fetches the incarnation. */
+  public PendingOpen beginOpen(PartitionId partition, OptionalLong inode) {
+    OpenCountStateMachine.PendingOpen pendingOpen;
+    boolean shouldPoll;
+    synchronized (this) {
+      OpenCountStateMachine p = stateOf(partition);
+      pendingOpen = p.begin(inode);
+      shouldPoll = (p.isUnknown() || leases.isIdle(partition)) && p.beginPoll();
+    }
+    if (shouldPoll) {
+      checkIncarnation(partition);
+    }
+    return new PendingOpen(partition, pendingOpen);
+  }
+
+  /** Records a successful open. */
+  public void opened(PendingOpen o, long inode) {
+    synchronized (this) {
+      stateOf(o.partition).opened(o.pendingOpen, inode);
+    }
+    reportNextPage(o.partition);
+  }
+
+  /** Records a failed open. */
+  public synchronized void failed(PendingOpen o) {
+    stateOf(o.partition).failed(o.pendingOpen);
+  }
+
+  /** Closes one open for each occurrence of an inode in the list. */
+  public void close(PartitionId partition, List<Long> inodes) {
+    Optional<OpenCountStateMachine.CloseBatch> now;
+    synchronized (this) {
+      now = stateOf(partition).close(inodes);
+    }
+    send(partition, now);
+  }
+
+  /** Whether all closes were sent. */
+  public synchronized boolean isIdle() {
+    return partitions.values().stream().noneMatch(OpenCountStateMachine::hasQueuedCloses);
+  }
+
+  /**
+   * Polls the partitions with open files, and resends unacknowledged reports. Called about once a
+   * second.
+   */
+  public void tick() {
+    List<PartitionId> all;
+    synchronized (this) {
+      all = List.copyOf(partitions.keySet());
+    }
+    for (PartitionId partition : all) {
+      boolean shouldPoll;
+      List<OpenCountStateMachine.CloseBatch> resends;
+      synchronized (this) {
+        shouldPoll = stateOf(partition).beginPoll();
+        resends = stateOf(partition).takeResends();
+      }
+      resends.forEach(closeBatch -> send(partition, closeBatch));
+      if (shouldPoll) {
+        checkIncarnation(partition);
+      }
+      reportNextPage(partition);
+    }
+    leases.tick();
+  }
+
+  private OpenCountStateMachine stateOf(PartitionId partition) {
+    return partitions.computeIfAbsent(partition, i -> new OpenCountStateMachine());
+  }
+
+  private CompletionStage<Result<Incarnation>> poll(PartitionId partition) {
+    if (leases.isDurable()) {
+      return leases.renew(partition);
+    }
+    leases.usedWithoutSession(partition);
+    return incarnations.apply(partition);
+  }
+
+  private CompletionStage<Result<Done>> askVolume(
+      PartitionId partition, Function<ActorRef<Result<Done>>, VolumeCommand> command) {
+    return BackgroundTaskGuard.ask(() -> cluster.askVolume(partition, command));
+  }
+
+  private void checkIncarnation(PartitionId partition) {
+    BackgroundTaskGuard.ask(() -> poll(partition))
+        .thenAccept(
+            result -> {
+              Optional<OpenCountStateMachine.CloseBatch> closes;
+              boolean hasRestarted = false;
+              synchronized (this) {
+                if (result instanceof Result.Ok<Incarnation>(Incarnation now)) {
+                  hasRestarted = stateOf(partition).onIncarnation(now);
+                } else {
+                  stateOf(partition).onPollFailed();
+                }
+                closes = stateOf(partition).close(List.of());
+              }
+              reportNextPage(partition);
+              send(partition, closes);
+              if (hasRestarted) {
+                restartListener.run();
+              }
+            });
+  }
+
+  private void reportNextPage(PartitionId partition) {
+    Optional<OpenCountStateMachine.Page> next;
+    long epoch;
+    synchronized (this) {
+      epoch = leases.epoch(partition);
+      next = stateOf(partition).nextPage();
+    }
+    if (next.isEmpty()) {
+      return;
+    }
+    OpenCountStateMachine.Page page = next.get();
+    CompletionStage<Result<Done>> s =
+        askVolume(
+            partition,
+            r ->
+                new VolumeCommand.Reopen(
+                    page.incarnation(), page.round(), session, page.files(), r, epoch));
+    s.thenAccept(
+        result -> {
+          if (result instanceof Result.Ok<Done>) {
+            LOG.debug("partition={} event=told files={}", partition, page.files().size());
+            Optional<OpenCountStateMachine.CloseBatch> closes;
+            synchronized (this) {
+              closes = stateOf(partition).onReported(page);
+            }
+            send(partition, closes);
+            reportNextPage(partition);
+          } else {
+            onReportFailed(partition, page, result);
+          }
+        });
+  }
+
+  /** The next tick tries again. */
+  private synchronized void onReportFailed(
+      PartitionId partition, OpenCountStateMachine.Page page, Result<Done> result) {
+    if (result instanceof Result.Failed<Done> f && f.errno() == Errno.ESTALE) {
+      stateOf(partition).onReportStale(page);
+    } else {
+      stateOf(partition).onReportFailed(page);
+    }
+  }
+
+  private void send(PartitionId partition, Optional<OpenCountStateMachine.CloseBatch> closes) {
+    closes.ifPresent(c -> send(partition, c));
+  }
+
+  /** Sends a batch of closes. The next tick resends it if no reply comes. */
+  private void send(PartitionId partition, OpenCountStateMachine.CloseBatch closes) {
+    CompletionStage<Result<Done>> s =
+        askVolume(
+            partition,
+            r ->
+                new VolumeCommand.CloseFiles(
+                    closes.incarnation(), closes.number(), closes.inodes(), session, r));
+    s.thenAccept(
+        result -> {
+          Optional<OpenCountStateMachine.CloseBatch> next = Optional.empty();
+          synchronized (this) {
+            if (result instanceof Result.Ok<Done>) {
+              next = stateOf(partition).onClosed(closes);
+            } else if (result instanceof Result.Failed<Done> f && f.errno() == Errno.ESTALE) {
+              stateOf(partition).onCloseStale(closes);
+            } else {
+              stateOf(partition).onCloseFailed(closes);
+            }
+          }
+          reportNextPage(partition);
+          send(partition, next);
+        });
+  }
+}

@@ -1,0 +1,296 @@
+package io.troupe.gateway.opens;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.succession.Memo;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This client's open files, by handle and by inode. A file that is released before it is fully
+ * flushed stays for a while, so that the flush can be retried. Thread-safe.
+ */
+public final class OpenFileTable {
+  private static final Logger LOG = LoggerFactory.getLogger(OpenFileTable.class);
+
+  /** The time that a node needs to restart, with a margin. */
+  public static final Duration UNFLUSHED_RETENTION = Duration.ofMinutes(5);
+
+  /** The limit of retained unflushed files, which take about 1 KB each. */
+  static final int MAX_UNFLUSHED = 10_000;
+
+  private static final class Handle {
+    final OpenInode file;
+
+    /** The number of the file's losses that have been reported through this handle. */
+    volatile int reportedLosses;
+
+    /** Like {@link #reportedLosses}, but updated only once the reply has left this process. */
+    volatile int deliveredLosses;
+
+    Handle(OpenInode file) {
+      this.file = file;
+      this.reportedLosses = file.lossesKnownAtOpen();
+      this.deliveredLosses = reportedLosses;
+    }
+  }
+
+  private final BiFunction<FileId, FileDescription, OpenInode> inodeFactory;
+  private final Map<Long, OpenInode> byInode = new ConcurrentHashMap<>();
+  private final Map<Long, Handle> byHandle = new ConcurrentHashMap<>();
+  private final AtomicLong nextHandle = new AtomicLong(1);
+  private final AtomicInteger unflushed = new AtomicInteger();
+  private final RecentlyClosedFiles recentlyClosedFiles = new RecentlyClosedFiles();
+
+  /**
+   * Creates an empty table.
+   *
+   * @param inodeFactory creates the state of a file at its first open
+   */
+  public OpenFileTable(BiFunction<FileId, FileDescription, OpenInode> inodeFactory) {
+    this.inodeFactory = inodeFactory;
+  }
+
+  public @Nullable OpenInode ofHandle(long handle) {
+    Handle known = byHandle.get(handle);
+    return known == null ? null : known.file;
+  }
+
+  /**
+   * Adds unreported losses to the result of a flush. Every handle gets the error, whichever flush
+   * detected the loss.
+   *
+   * @param clearsError whether this call clears the error for the handle
+   * @param memo the call's record; if the process dies before the reply, its successor reports the
+   *     loss
+   */
+  public Result<Done> withLosses(
+      long handle, Result<Done> flushed, boolean clearsError, Memo memo) {
+    Handle known = byHandle.get(handle);
+    if (known == null) {
+      return flushed;
+    }
+    int losses = known.file.losses();
+    boolean isUnreported = losses != known.reportedLosses;
+    if (clearsError) {
+      known.reportedLosses = losses;
+    }
+    if (isUnreported) {
+      memo.afterwards(() -> lossesReported(known, losses, clearsError));
+    }
+    return isUnreported && flushed instanceof Result.Ok<Done>
+        ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + known.file.file())
+        : flushed;
+  }
+
+  private void lossesReported(Handle handle, int losses, boolean clearsError) {
+    if (clearsError) {
+      handle.deliveredLosses = losses;
+    }
+    handle.file.lossesReported(
+        losses,
+        byHandle.values().stream()
+            .noneMatch(h -> h.file.equals(handle.file) && h.deliveredLosses < losses));
+  }
+
+  public @Nullable OpenInode ofInode(long inode) {
+    return byInode.get(inode);
+  }
+
+  /** Overlays the MRC's attributes with this client's unreported writes. */
+  public Attributes overlay(Attributes a) {
+    OpenInode open = byInode.get(a.inode());
+    return open == null ? a : open.content().overlay(a);
+  }
+
+  /**
+   * Sends a request and {@linkplain #overlay overlays} the attributes in its reply. This includes
+   * files that are closed while the request is in flight, because the reply may predate their last
+   * writes.
+   *
+   * @param apply applies an overlay to all attributes in a reply
+   */
+  public <T> CompletionStage<Result<T>> overlaid(
+      Supplier<CompletionStage<Result<T>>> ask, BiFunction<T, UnaryOperator<Attributes>, T> apply) {
+    if (isEmpty()) {
+      return ask.get().thenApply(r -> isEmpty() ? r : r.map(t -> apply.apply(t, this::overlay)));
+    }
+    long request = recentlyClosedFiles.beginRequest();
+    CompletionStage<Result<T>> answer;
+    try {
+      answer = ask.get();
+    } catch (RuntimeException e) {
+      recentlyClosedFiles.endRequest(request);
+      throw e;
+    }
+    return answer
+        .thenApply(r -> r.map(t -> apply.apply(t, a -> overlaySince(request, a))))
+        .whenComplete((result, failure) -> recentlyClosedFiles.endRequest(request));
+  }
+
+  private Attributes overlaySince(long request, Attributes a) {
+    OpenInode open = byInode.get(a.inode());
+    return open != null
+        ? open.content().overlay(a)
+        : recentlyClosedFiles
+            .overlaySince(request, a.inode())
+            .map(overlay -> overlay.apply(a))
+            .orElse(a);
+  }
+
+  public static <T> Result<T> badHandle(long handle) {
+    return Result.failed(Errno.EBADF, "no open file has handle " + handle);
+  }
+
+  public Collection<OpenInode> all() {
+    return byInode.values();
+  }
+
+  public Set<Long> handles() {
+    return byHandle.keySet();
+  }
+
+  public boolean isEmpty() {
+    return byInode.isEmpty();
+  }
+
+  /**
+   * Must be called before the description for {@link #add} is requested; {@link #endOpen} follows.
+   */
+  long beginOpen() {
+    return recentlyClosedFiles.beginRequest();
+  }
+
+  void endOpen(long opening) {
+    recentlyClosedFiles.endRequest(opening);
+  }
+
+  /**
+   * Adds a handle.
+   *
+   * @param d a description requested after {@link #beginOpen}
+   * @return empty if this client has closed the file since, so that the description may predate its
+   *     writes
+   */
+  OptionalLong add(FileId file, FileDescription d, long opening) {
+    OpenInode open =
+        byInode.compute(
+            file.inode(),
+            (i, known) -> {
+              if (known == null && recentlyClosedFiles.wasClosedSince(opening, i)) {
+                return null;
+              }
+              OpenInode o = known == null ? inodeFactory.apply(file, d) : known;
+              if (o.releasedAt().isPresent()) {
+                unflushed.decrementAndGet();
+              }
+              o.handleAdded();
+              o.content().applyDescription(d);
+              return o;
+            });
+    if (open == null) {
+      return OptionalLong.empty();
+    }
+    long handle = nextHandle.getAndIncrement();
+    byHandle.put(handle, new Handle(open));
+    return OptionalLong.of(handle);
+  }
+
+  /** Reserves the handle numbers up to that one for {@link #renumber}. */
+  public void reserveHandlesUpTo(long handle) {
+    nextHandle.accumulateAndGet(handle + 1, Math::max);
+  }
+
+  /** Gives a handle the number that it had in the previous process, and returns its file. */
+  public OpenInode renumber(long handle, long before) {
+    Handle known = Objects.requireNonNull(byHandle.remove(handle));
+    known.reportedLosses = 0; // the handle is older than any loss that this process has found
+    known.deliveredLosses = 0;
+    byHandle.put(before, known);
+    return known.file;
+  }
+
+  /** Removes a handle and returns its file; {@link #released} follows. */
+  @Nullable OpenInode remove(long handle) {
+    Handle gone = byHandle.remove(handle);
+    return gone == null ? null : gone.file;
+  }
+
+  /** Completes the release of a handle, given the result of its flush. */
+  void released(OpenInode open, Result<?> flushed, Instant now) {
+    byInode.computeIfPresent(
+        open.file().inode(),
+        (i, o) -> {
+          o.handleRemoved(now);
+          if (o.releasedAt().isPresent()) {
+            unflushed.incrementAndGet();
+          }
+          return retainOrDispose(o, flushed, now);
+        });
+  }
+
+  /** A file without handles was flushed in the background, with this outcome. */
+  public void flushed(OpenInode open, Result<?> flushed, Instant now) {
+    byInode.computeIfPresent(open.file().inode(), (i, o) -> retainOrDispose(o, flushed, now));
+  }
+
+  private @Nullable OpenInode retainOrDispose(OpenInode o, Result<?> flushed, Instant now) {
+    // The journal bounds the number of files with buffered writes, and their sender the time.
+    if (o.releasedAt().isEmpty() || o.content().hasBufferedWrites()) {
+      return o;
+    }
+    boolean clean = o.isClean();
+    boolean deleted =
+        flushed instanceof Result.Failed<?> f
+            && (f.errno() == Errno.ENOENT || f.errno() == Errno.ESTALE);
+    boolean late = now.isAfter(o.releasedAt().get().plus(UNFLUSHED_RETENTION));
+    if (!clean && !deleted && !late && unflushed.get() <= MAX_UNFLUSHED) {
+      return o;
+    }
+    if (!clean && !deleted) {
+      logAbandoned(o, flushed instanceof Result.Failed<?> f ? f.detail() : "");
+      o.abandonUnflushed();
+    }
+    unflushed.decrementAndGet();
+    recentlyClosedFiles.recordClose(o.file().inode(), o.content()::overlay);
+    o.dispose();
+    return null;
+  }
+
+  private static void logAbandoned(OpenInode o, String why) {
+    LOG.warn(
+        "file={} size={} event=unflushed-writes-given-up {}",
+        o.file(),
+        o.content().sizeBytes(),
+        why);
+  }
+
+  /** Logs the released files that are still unflushed when the client closes. */
+  public void logUnflushed() {
+    for (OpenInode o : byInode.values()) {
+      if (o.releasedAt().isPresent() && !o.isClean()) {
+        logAbandoned(o, "the client is closed");
+      }
+    }
+  }
+}

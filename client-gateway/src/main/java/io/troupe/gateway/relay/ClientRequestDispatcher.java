@@ -1,0 +1,220 @@
+package io.troupe.gateway.relay;
+
+import com.typesafe.config.Config;
+import io.troupe.actors.ask.InlineAskPattern;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.serialization.KryoSerializer;
+import io.troupe.actors.serialization.ProxyActorResolver;
+import io.troupe.actors.serialization.SerializationException;
+import io.troupe.sharding.Entities;
+import io.troupe.sharding.link.LegacyRequestServer;
+import io.troupe.sharding.link.NodePortServer;
+import io.troupe.sharding.security.ArteryTlsProvider;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Dispatches the requests that arrive over client links, and sends each reply back over the same
+ * link.
+ */
+public final class ClientRequestDispatcher implements LegacyRequestServer.Handler {
+  private static final Logger LOG = LoggerFactory.getLogger(ClientRequestDispatcher.class);
+
+  private static final String ARTERY = "pekko.remote.artery.";
+
+  /** The longest time for which a client's request stays pending. */
+  private static final Duration MAX_REQUEST_TIMEOUT = Duration.ofMinutes(10);
+
+  /** Creates the handlers that mediate between client connections and the cluster. */
+  public interface ConnectionHandlerFactory {
+    /**
+     * Creates the handler for a connection of an untrusted client.
+     *
+     * @param eventSink sends unsolicited session events to the client
+     */
+    ConnectionHandler ofUntrusted(CertificateSubject client, Consumer<SessionNews> eventSink);
+
+    /**
+     * Creates the handler for a connection of a client whose key has no grant, or that needs no
+     * key.
+     */
+    ConnectionHandler ofTrusted(ActorRef<RelayCommand> gateway, Consumer<SessionNews> eventSink);
+  }
+
+  /** Handles the requests of one client connection. */
+  public interface ConnectionHandler extends ProxyActorResolver {
+    /** Dispatches or refuses a request. The reply goes to the given actor. */
+    void handle(RelayCommand command, ActorRef<Object> asker);
+
+    /** Returns the reply as the client may see it. */
+    Object filterReply(RelayCommand command, Object answer);
+
+    /** Called for a message that is not a valid request. */
+    void onMalformedRequest();
+  }
+
+  private final ActorSystem<?> system;
+  private final Entities entities;
+  private final ActorRef<RelayCommand> gateway;
+  private final KryoSerializer serializer;
+  private final ConnectionHandlerFactory handlerFactory;
+
+  private ClientRequestDispatcher(
+      ActorSystem<?> system,
+      Entities entities,
+      ActorRef<RelayCommand> gateway,
+      ConnectionHandlerFactory handlerFactory) {
+    this.handlerFactory = handlerFactory;
+    this.system = system;
+    this.entities = entities;
+    this.gateway = gateway;
+    this.serializer = KryoSerializer.of(system);
+  }
+
+  /**
+   * Serves clients if {@link ArteryTlsProvider#allowsLinks}, and returns the port for those of
+   * release 0.2.
+   */
+  public static Optional<LegacyRequestServer> serve(
+      ActorSystem<?> system,
+      NodeId self,
+      Entities entities,
+      ActorRef<RelayCommand> gateway,
+      ConnectionHandlerFactory handlerFactory) {
+    Config config = system.settings().config();
+    if (!ArteryTlsProvider.allowsLinks(system)) {
+      return Optional.empty();
+    }
+    ClientRequestDispatcher requests =
+        new ClientRequestDispatcher(system, entities, gateway, handlerFactory);
+    NodePortServer.of(system).ifPresent(port -> port.serve(requests));
+    try {
+      return Optional.of(
+          LegacyRequestServer.open(
+              config.getString(ARTERY + "canonical.hostname"),
+              TlsContext.of(system),
+              self,
+              maxBytes(config),
+              requests));
+    } catch (IOException e) {
+      LOG.warn("event=no-direct-requests reason=\"{}\"", e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the maximum size of a request or reply. */
+  public static int maxBytes(Config config) {
+    return config.getBytes(ARTERY + "advanced.maximum-frame-size").intValue();
+  }
+
+  /** For a trusted client of release 0.2, whose sessions are remote actors. */
+  @Override
+  public void handle(byte[] request, Duration limit, Consumer<byte[]> answer) {
+    AtomicReference<Optional<RelayCommand>> asked = new AtomicReference<>(Optional.empty());
+    CompletableFuture<Object> answered;
+    try {
+      answered =
+          InlineAskPattern.ask(
+              gateway,
+              replyTo -> {
+                RelayCommand command = (RelayCommand) serializer.fromBinary(request, replyTo);
+                asked.setPlain(Optional.of(command));
+                return command;
+              },
+              limit,
+              system);
+    } catch (SerializationException e) {
+      // perhaps from a newer client
+      LOG.warn("event=request-refused reason=\"{}\"", e.getMessage());
+      return;
+    }
+    var unused = answered.thenAccept(a -> sendReply(a, asked.getPlain(), answer));
+  }
+
+  @Override
+  public Optional<LegacyRequestServer.Handler> forUntrustedClient(
+      CertificateSubject client, Consumer<byte[]> eventSink) {
+    return Optional.of(
+        handler(
+            handlerFactory.ofUntrusted(
+                client, news -> eventSink.accept(serializer.toBinary(news)))));
+  }
+
+  @Override
+  public LegacyRequestServer.Handler forTrustedClient(Consumer<byte[]> eventSink) {
+    return handler(
+        handlerFactory.ofTrusted(gateway, news -> eventSink.accept(serializer.toBinary(news))));
+  }
+
+  private LegacyRequestServer.Handler handler(ConnectionHandler connection) {
+    return (request, limit, answer) -> handle(connection, request, limit, answer);
+  }
+
+  private void handle(
+      ConnectionHandler connection, byte[] request, Duration limit, Consumer<byte[]> answer) {
+    CompletableFuture<ActorRef<Object>> asker = new CompletableFuture<>();
+    CompletableFuture<Object> answered =
+        InlineAskPattern.ask(
+            system.ignoreRef(),
+            asker::complete,
+            Duration.ofMillis(Math.clamp(limit.toMillis(), 1, MAX_REQUEST_TIMEOUT.toMillis())),
+            system);
+    Optional<RelayCommand> asked = read(connection, request, asker.join());
+    var unused =
+        answered.thenAccept(
+            a ->
+                sendReply(
+                    asked.map(command -> connection.filterReply(command, a)).orElse(a),
+                    asked,
+                    answer));
+    if (asked.isPresent()) {
+      connection.handle(asked.get(), asker.join());
+    } else {
+      connection.onMalformedRequest();
+      asker.join().tell(Result.failed(Errno.EACCES, "the message is not a valid client request"));
+    }
+  }
+
+  private Optional<RelayCommand> read(
+      ConnectionHandler connection, byte[] request, ActorRef<Object> asker) {
+    try {
+      return serializer.fromBinary(request, asker, connection) instanceof RelayCommand command
+          ? Optional.of(command)
+          : Optional.empty();
+    } catch (SerializationException e) {
+      LOG.debug("event=request-unreadable reason=\"{}\"", e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  private void sendReply(Object reply, Optional<RelayCommand> asked, Consumer<byte[]> to) {
+    try {
+      to.accept(serializer.toBinary(new DirectAnswer(reply, asked.flatMap(this::servingNode))));
+    } catch (SerializationException e) {
+      LOG.error("event=answer-not-sent", e);
+    }
+  }
+
+  private Optional<NodeId> servingNode(RelayCommand command) {
+    return switch (command) {
+      case RelayCommand.ToVolume c -> entities.masterOf(c.partition());
+      case RelayCommand.ToMember c -> Optional.of(c.node());
+      case RelayCommand.ToFile c -> entities.masterOf(c.file().partition());
+      case RelayCommand.ToReplica c -> entities.nodeOf(c.osd());
+      case RelayCommand.Use c -> entities.masterOf(c.file().partition());
+      case RelayCommand.ToDirectory _, RelayCommand.Stay _ -> Optional.empty();
+    };
+  }
+}

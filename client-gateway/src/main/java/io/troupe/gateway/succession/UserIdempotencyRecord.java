@@ -1,0 +1,27 @@
+package io.troupe.gateway.succession;
+
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Adds the requesting user to a {@link Memo}; see {@link Memo#by}. */
+record UserIdempotencyRecord(Memo delegate, int user) implements Memo {
+  @Override
+  public OptionalInt uid() {
+    return OptionalInt.of(user);
+  }
+
+  @Override
+  public Optional<Note> before() {
+    return delegate.before();
+  }
+
+  @Override
+  public void note(Note note) {
+    delegate.note(note);
+  }
+
+  @Override
+  public void afterwards(Runnable action) {
+    delegate.afterwards(action);
+  }
+}

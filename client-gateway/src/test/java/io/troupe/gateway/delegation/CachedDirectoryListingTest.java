@@ -1,0 +1,73 @@
+package io.troupe.gateway.delegation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.FileType;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.DirectoryCookies;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.EnumSet;
+import java.util.List;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.RootActorPath;
+import org.apache.pekko.actor.testkit.typed.internal.FunctionRef;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.junit.jupiter.api.Test;
+import scala.runtime.BoxedUnit;
+
+/** A directory in partition 0 has a subdirectory in partition 1. */
+final class CachedDirectoryListingTest {
+  private static final long DIRECTORY = 2;
+  private static final long CHILD = (1L << PartitionId.INODE_BITS) + 2;
+
+  private static <T> ActorRef<T> nobody() {
+    return new FunctionRef<>(
+        new RootActorPath(Address.apply("pekko", "test"), "/").child("nobody"),
+        (message, self) -> BoxedUnit.UNIT);
+  }
+
+  @Test
+  void aListingDoesNotGuessTheCookieOfANameWhoseHashIsTaken() {
+    Name name = Name.of("new");
+    FileTime time = FileTime.EPOCH;
+    Attributes file =
+        new Attributes(3, FileType.REGULAR.bits(), 1, 0, 0, 0, 0, 0, time, time, time);
+    DirectoryEntry sameHash =
+        new DirectoryEntry(Name.of("old"), DirectoryCookies.first(name), file);
+    CachedDirectoryListing listing = new CachedDirectoryListing(1, 1, 0);
+    listing.add(new DirectoryPage(List.of(sameHash), 1, true));
+
+    assertThat(listing.applyOwnChange(Name.of("other"), true)).isTrue();
+    assertThat(listing.applyOwnChange(name, true)).isFalse();
+  }
+
+  @Test
+  void aPageNeedsTheLeasesOfAllItsPartitions() {
+    FileTime time = FileTime.EPOCH;
+    Attributes child =
+        new Attributes(CHILD, FileType.DIRECTORY.bits(), 2, 0, 0, 0, 0, 0, time, time, time);
+    DirectoryPage page =
+        new DirectoryPage(List.of(new DirectoryEntry(Name.of("child"), 3, child)), 1, true);
+    DelegationCache cache = new DelegationCache(EnumSet.allOf(DelegationClientSafetyRule.class));
+    cache.beginLease(0);
+    cache.beginLease(1);
+
+    cache.onReadReply(
+        0,
+        cache.stamp(),
+        new VolumeCommand.ReadDirectory(DIRECTORY, 0, 10, nobody()),
+        Result.ok(page));
+    cache.onReadReply(
+        1, cache.stamp(), new VolumeCommand.GetAttributes(CHILD, nobody()), Result.ok(child));
+
+    assertThat(cache.page(DIRECTORY, 0, 10, inode -> true)).contains(page);
+    assertThat(cache.page(DIRECTORY, 0, 10, inode -> inode != CHILD)).isEmpty();
+    assertThat(cache.page(DIRECTORY, 0, 10, inode -> inode != DIRECTORY)).isEmpty();
+  }
+}

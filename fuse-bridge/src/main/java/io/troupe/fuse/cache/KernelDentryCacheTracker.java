@@ -1,0 +1,265 @@
+package io.troupe.fuse.cache;
+
+import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.fs.Name;
+import io.troupe.fuse.protocol.InvalEntryOut;
+import io.troupe.fuse.protocol.KernelCacheTimeout;
+import io.troupe.fuse.transport.KernelNotifier;
+import io.troupe.gateway.delegation.Delegations;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+
+/**
+ * Tracks and invalidates the names in the kernel's dentry cache. Thread-safe.
+ *
+ * <p>Invalidation needs the directory's lock. A local change may hold that lock while it waits for
+ * another mount, which in turn waits for this one. The cycle ends when the name expires. The kernel
+ * then caches no names of that directory for a while.
+ */
+public final class KernelDentryCacheTracker {
+  private static final int BUSY_BITS = 10;
+  private static final long SLOW_NANOS = Duration.ofMillis(200).toNanos();
+  private static final long BUSY_NANOS = Duration.ofSeconds(30).toNanos();
+
+  /** A rename across partitions recalls its names before the new one can be looked up. */
+  private static final long FOLLOW_NANOS = Duration.ofMillis(250).toNanos();
+
+  private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+
+  /** Exceeds the number of delegations, because the targets of failed renames are tracked too. */
+  private static final int PURGE_THRESHOLD = 1 << 17;
+
+  private record CacheEntry(long directory, Name name, long inode, long untilNanos) {}
+
+  private final Delegations delegations;
+  private final KernelNotifier notifier;
+  private final KernelCacheTimeout maxTimeout;
+  private final BooleanSupplier expiresNames;
+  private final DirectoryNameIndex directories;
+  private final RenameFollower renames;
+  private final NegativeEntryProbe probe = new NegativeEntryProbe(System.nanoTime());
+  private final Map<Long, CacheEntry> cached = new HashMap<>();
+  private final long[] busyUntil = new long[1 << BUSY_BITS];
+
+  KernelDentryCacheTracker(
+      Delegations delegations,
+      KernelNotifier notifier,
+      KernelCacheTimeout maxTimeout,
+      BooleanSupplier expiresNames,
+      DirectoryNameIndex directories,
+      RenameFollower renames) {
+    this.delegations = delegations;
+    this.notifier = notifier;
+    this.maxTimeout = maxTimeout;
+    this.expiresNames = expiresNames;
+    this.directories = directories;
+    this.renames = renames;
+    Arrays.fill(busyUntil, System.nanoTime());
+  }
+
+  /**
+   * Returns the cache timeout for a reply with this name.
+   *
+   * @param inode the name's inode, or 0 for a missing name on a coherent mount
+   */
+  public KernelCacheTimeout grant(long directory, Name name, long inode) {
+    if (!delegations.areTaken()) {
+      return maxTimeout;
+    }
+    // Kernels without EXPIRE_ONLY are older than the fault that the probe looks for.
+    if (!probe.hasPassed() && expiresNames.getAsBoolean()) {
+      if (inode == 0) {
+        probeWith(directory, name);
+        return KernelCacheTimeout.NONE;
+      }
+      probe.exists(DelegationKeys.ofName(directory, name));
+    }
+    long nanos = Math.min(maxTimeout.toNanos(), delegations.validNanos(directory, name, inode));
+    return nanos > 0
+            && !isBusy(directory)
+            && track(directory, name, inode, nanos)
+            && delegations.validNanos(directory, name, inode) > 0
+        ? KernelCacheTimeout.ofNanos(nanos)
+        : KernelCacheTimeout.NONE;
+  }
+
+  /** The notification needs the directory's lock, so it takes effect after the pending lookup. */
+  private void probeWith(long directory, Name name) {
+    long subject = DelegationKeys.ofName(directory, name);
+    if (probe.begin(subject, System.nanoTime())) {
+      var unused =
+          notifier
+              .invalidateEntry(directory, name, InvalEntryOut.EXPIRE_ONLY)
+              .thenAccept(wasFound -> probe.finish(subject, wasFound, System.nanoTime()));
+    }
+  }
+
+  /**
+   * Follows a directory if a lookup or listing shows that it has lost its name without a recall.
+   *
+   * @param inode the name's current inode, or 0 if it is missing
+   */
+  public void resolved(long directory, Name name, long inode) {
+    long subject = DelegationKeys.ofName(directory, name);
+    Optional<DirectoryNameIndex.Entry> known = directories.named(subject);
+    if (known.isPresent() && known.get().inode() != inode) {
+      directories.take(subject).ifPresent(entry -> follow(entry.inode()));
+    }
+  }
+
+  private void follow(long inode) {
+    var unused = renames.follow(inode);
+  }
+
+  private synchronized boolean isBusy(long directory) {
+    return busyUntil[DelegationKeys.slot(directory, BUSY_BITS)] - System.nanoTime() > 0;
+  }
+
+  /** Records the name. Returns false if its cache key collides with that of another valid name. */
+  private synchronized boolean track(long directory, Name name, long inode, long nanos) {
+    long now = System.nanoTime();
+    long subject = DelegationKeys.ofName(directory, name);
+    CacheEntry before = cached.get(subject);
+    long left = before == null ? 0 : before.untilNanos() - now;
+    if (before != null
+        && left > 0
+        && (before.directory() != directory || !before.name().equals(name))) {
+      return false;
+    }
+    if (cached.size() >= PURGE_THRESHOLD) {
+      cached.values().removeIf(s -> s.untilNanos() - now < 0);
+    }
+    cached.put(
+        subject,
+        new CacheEntry(
+            directory, name, inode, now + Math.max(left, nanos + KernelCache.SLACK_NANOS)));
+    return true;
+  }
+
+  private synchronized Optional<CacheEntry> valid(long directory, Name name) {
+    return Optional.ofNullable(cached.get(DelegationKeys.ofName(directory, name)))
+        .filter(s -> s.untilNanos() - System.nanoTime() > 0);
+  }
+
+  /**
+   * Prepares for a local rename, in which the kernel carries the old name's timeout over to the new
+   * name.
+   *
+   * @return an action to run on success; the reply must wait for its result
+   */
+  public Supplier<CompletableFuture<Void>> beforeRename(
+      long directory, Name name, long newDirectory, Name newName) {
+    probe.exists(DelegationKeys.ofName(newDirectory, newName));
+    Optional<DirectoryNameIndex.Entry> moved =
+        directories.named(DelegationKeys.ofName(directory, name));
+    Optional<CacheEntry> old = valid(directory, name);
+    long inode = old.map(CacheEntry::inode).orElse(0L);
+    long until = old.map(CacheEntry::untilNanos).orElse(0L) - KernelCache.SLACK_NANOS / 2;
+    boolean isTracked =
+        old.isPresent() && track(newDirectory, newName, inode, until - System.nanoTime());
+    return () -> {
+      moved.ifPresent(entry -> directories.put(newDirectory, newName, entry.inode()));
+      long left = old.isPresent() ? until - System.nanoTime() : 0;
+      if (left <= 0
+          || (isTracked && delegations.validNanos(newDirectory, newName, inode) >= left)) {
+        return DONE;
+      }
+      boolean expires = expiresNames.getAsBoolean();
+      if (!expires && moved.isPresent()) {
+        // Dropping the name would detach the mounts and working directories below it.
+        return KernelCache.completeBy(new CompletableFuture<>(), until);
+      }
+      var unused =
+          notifier.invalidateEntry(newDirectory, newName, expires ? InvalEntryOut.EXPIRE_ONLY : 0);
+      return DONE;
+    };
+  }
+
+  /** Forgets a name before the reply that confirms its removal to the kernel. */
+  public synchronized void removed(long directory, Name name) {
+    long subject = DelegationKeys.ofName(directory, name);
+    cached.remove(subject);
+    var unused = directories.take(subject);
+  }
+
+  synchronized List<Long> subjects(LongPredicate directories) {
+    return cached.entrySet().stream()
+        .filter(e -> directories.test(e.getValue().directory()))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /**
+   * Drops changed names; merely expiring them would let a lookup in flight renew them. Other names
+   * are left to expire, because a drop detaches whatever is mounted there.
+   */
+  CompletableFuture<Void> recalled(List<Long> subjects, boolean changed) {
+    long now = System.nanoTime();
+    List<CacheEntry> valid = new ArrayList<>();
+    synchronized (this) {
+      for (long subject : subjects) {
+        CacheEntry s = cached.get(subject);
+        if (s != null && s.untilNanos() - now > 0) {
+          valid.add(s);
+        } else {
+          cached.remove(subject);
+        }
+      }
+    }
+    List<Long> moved = new ArrayList<>();
+    if (changed) {
+      subjects.forEach(s -> directories.named(s).ifPresent(entry -> moved.add(entry.inode())));
+    }
+    long left = valid.stream().mapToLong(s -> s.untilNanos() - now).max().orElse(0);
+    CompletableFuture<Void> dropped =
+        changed
+            ? CompletableFuture.allOf(
+                valid.stream().map(s -> drop(s, now)).toArray(CompletableFuture<?>[]::new))
+            : new CompletableFuture<>();
+    CompletableFuture<Void> invalid =
+        KernelCache.completeBy(dropped.copy(), now + left).thenRun(() -> forget(valid));
+    if (moved.isEmpty()) {
+      return invalid;
+    }
+    CompletableFuture<Void> followed =
+        dropped.thenCompose(
+            none ->
+                CompletableFuture.allOf(
+                    moved.stream().map(renames::follow).toArray(CompletableFuture<?>[]::new)));
+    // A directory whose name was dropped has no path until it has been followed.
+    return valid.stream().anyMatch(s -> moved.contains(s.inode()))
+        ? CompletableFuture.allOf(invalid, KernelCache.completeBy(followed, now + FOLLOW_NANOS))
+        : invalid;
+  }
+
+  /**
+   * Must run only after the invalidation, because a rename in flight may still carry a timeout
+   * over.
+   */
+  private synchronized void forget(List<CacheEntry> dropped) {
+    dropped.forEach(s -> cached.remove(DelegationKeys.ofName(s.directory(), s.name()), s));
+  }
+
+  private CompletableFuture<Void> drop(CacheEntry s, long since) {
+    return notifier
+        .invalidateEntry(s.directory(), s.name(), 0)
+        .thenRun(
+            () -> {
+              long now = System.nanoTime();
+              if (now - since > SLOW_NANOS) {
+                synchronized (this) {
+                  busyUntil[DelegationKeys.slot(s.directory(), BUSY_BITS)] = now + BUSY_NANOS;
+                }
+              }
+            });
+  }
+}

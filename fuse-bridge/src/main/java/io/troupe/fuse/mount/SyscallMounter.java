@@ -1,0 +1,62 @@
+package io.troupe.fuse.mount;
+
+import io.troupe.fuse.libc.MountSyscalls;
+import io.troupe.fuse.transport.FuseDeviceChannel;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** Mounts with mount(2) and umount2(2), which requires root. */
+final class SyscallMounter implements Mounter {
+  private static final int EPERM = 1;
+  private static final int EBUSY = 16;
+  private static final int ENODEV = 19;
+  private static final int EINVAL = 22;
+
+  private static final int UMOUNT_NOFOLLOW = 8;
+
+  @Override
+  public FuseDeviceChannel mount(Path directory, MountOptions options) throws IOException {
+    FuseDeviceChannel channel = FuseDeviceChannel.open();
+    int r =
+        MountSyscalls.mount(
+            options.source(),
+            directory.toString(),
+            MountPointValidator.TYPE,
+            MountFlag.flags(options.restrictions()),
+            "fd="
+                + channel.fd()
+                + ",rootmode=40000,user_id="
+                + MountSyscalls.effectiveUser()
+                + ",group_id="
+                + MountSyscalls.effectiveGroup()
+                + ",default_permissions"
+                + (options.allowOther().orElse(true) ? ",allow_other" : ""));
+    if (r < 0) {
+      channel.close();
+      throw new MountException(
+          "cannot mount "
+              + options.source()
+              + " on "
+              + directory
+              + switch (-r) {
+                case EPERM -> ": not permitted; a container needs the capability SYS_ADMIN";
+                case ENODEV -> ": the kernel has no FUSE; load it with modprobe fuse";
+                default -> ": errno " + -r;
+              });
+    }
+    return channel;
+  }
+
+  @Override
+  public void unmount(Path directory, boolean detach) throws IOException {
+    int r =
+        MountSyscalls.unmount(
+            directory.toString(), UMOUNT_NOFOLLOW | (detach ? MountSyscalls.MNT_DETACH : 0));
+    switch (-r) {
+      // EINVAL: nothing is mounted there any more.
+      case 0, EINVAL -> {}
+      case EBUSY -> throw new BusyException(directory);
+      default -> throw new IOException("cannot unmount " + directory + ": errno " + -r);
+    }
+  }
+}

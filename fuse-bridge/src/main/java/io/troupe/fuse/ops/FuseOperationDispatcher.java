@@ -1,0 +1,231 @@
+package io.troupe.fuse.ops;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.fuse.protocol.FuseOpcode;
+import io.troupe.fuse.protocol.InitIn;
+import io.troupe.fuse.protocol.RootInodeMapping;
+import io.troupe.fuse.takeover.HandoverHandleTable;
+import io.troupe.fuse.takeover.HandoverState;
+import io.troupe.fuse.takeover.RemountProtocol;
+import io.troupe.fuse.transport.FuseChannel;
+import io.troupe.fuse.transport.FuseRequest;
+import io.troupe.fuse.transport.FuseRequestHandler;
+import io.troupe.gateway.fs.InodeFileSystem;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Dispatches the requests of one mount by opcode. Unknown opcodes get ENOSYS, after which the
+ * kernel stops sending them.
+ */
+public final class FuseOperationDispatcher implements FuseRequestHandler {
+  private final FuseSession session;
+  private final IntConsumer staleListener;
+  private final Init init;
+  private final long root;
+  private final KilledCallerWatchdog killed = new KilledCallerWatchdog();
+  private final @Nullable FuseOperation[] table = new @Nullable FuseOperation[FuseOpcode.LIMIT];
+
+  /** Serves a file system in which reading sets access times. */
+  public FuseOperationDispatcher(
+      InodeFileSystem fs, KernelCachePolicy kernelCachePolicy, InstantSource clock) {
+    this(fs, kernelCachePolicy, clock, true);
+  }
+
+  /**
+   * Serves a file system.
+   *
+   * @param clock the source of timestamps that the kernel leaves to the server
+   * @param setsAccessTimes whether reads update access times
+   */
+  public FuseOperationDispatcher(
+      InodeFileSystem fs,
+      KernelCachePolicy kernelCachePolicy,
+      InstantSource clock,
+      boolean setsAccessTimes) {
+    session = new FuseSession(fs, kernelCachePolicy, clock, setsAccessTimes);
+    staleListener = session.preopener()::onStaleReply;
+    init = session.init();
+    root = fs.root();
+    session.notifier().setRootInode(root);
+    table[FuseOpcode.INIT] = init;
+    table[FuseOpcode.DESTROY] = new Destroy();
+    table[FuseOpcode.INTERRUPT] = new Interrupt(session);
+    table[FuseOpcode.LOOKUP] = new Lookup(session);
+    table[FuseOpcode.FORGET] = new Forget(session);
+    table[FuseOpcode.BATCH_FORGET] = new BatchForget(session);
+    table[FuseOpcode.GETATTR] = new GetAttr(session, FuseReplyWriter.AttributeFormat.STAT);
+    table[FuseOpcode.STATX] = new GetAttr(session, FuseReplyWriter.AttributeFormat.STATX);
+    table[FuseOpcode.SETATTR] = new SetAttr(session);
+    table[FuseOpcode.ACCESS] = new Access();
+    table[FuseOpcode.STATFS] = new StatFs(session);
+    table[FuseOpcode.MKNOD] = new MkNod(session);
+    table[FuseOpcode.MKDIR] = new MkDir(session);
+    table[FuseOpcode.SYMLINK] = new Symlink(session);
+    table[FuseOpcode.READLINK] = new ReadLink(session);
+    table[FuseOpcode.LINK] = new Link(session);
+    table[FuseOpcode.UNLINK] = new Unlink(session);
+    table[FuseOpcode.RMDIR] = new RmDir(session);
+    table[FuseOpcode.RENAME] = new Rename(session);
+    table[FuseOpcode.RENAME2] = new Rename2(session);
+    table[FuseOpcode.OPENDIR] = new OpenDir(session);
+    table[FuseOpcode.READDIR] = new ReadDir(session);
+    table[FuseOpcode.READDIRPLUS] = new ReadDirPlus(session);
+    table[FuseOpcode.RELEASEDIR] = new ReleaseDir();
+    table[FuseOpcode.FSYNCDIR] = new FsyncDir(session);
+    table[FuseOpcode.CREATE] = new Create(session);
+    table[FuseOpcode.TMPFILE] = new TmpFile(session);
+    table[FuseOpcode.OPEN] = new Open(session);
+    table[FuseOpcode.READ] = new Read(session);
+    table[FuseOpcode.WRITE] = new Write(session);
+    table[FuseOpcode.FLUSH] = new Flush(session);
+    table[FuseOpcode.FSYNC] = new Fsync(session);
+    table[FuseOpcode.RELEASE] = new Release(session);
+    table[FuseOpcode.GETLK] = new GetLock(session);
+    table[FuseOpcode.SETLK] = new SetLock(session, false);
+    table[FuseOpcode.SETLKW] = new SetLock(session, true);
+    table[FuseOpcode.FALLOCATE] = new Fallocate(session);
+    table[FuseOpcode.COPY_FILE_RANGE] = new CopyFileRange(session);
+    table[FuseOpcode.LSEEK] = new Seek(session);
+    table[FuseOpcode.GETXATTR] = new GetXattr(session);
+    table[FuseOpcode.LISTXATTR] = new ListXattr(session);
+    table[FuseOpcode.SETXATTR] = new SetXattr(session, init);
+    table[FuseOpcode.REMOVEXATTR] = new RemoveXattr(session);
+  }
+
+  @Override
+  public void handle(FuseRequest r) {
+    int opcode = r.opcode();
+    FuseOperation operation = opcode > 0 && opcode < table.length ? table[opcode] : null;
+    if (operation == null) {
+      r.fail(Errno.ENOSYS);
+    } else if (r.targetsFirstRoot() && session.notifier().roots() == RootInodeMapping.TWO) {
+      new HiddenRootHandler().handle(r);
+    } else {
+      r.onStale(staleListener);
+      r.setRootInode(root);
+      session
+          .handover()
+          .takeUndeliveredHandle(r)
+          .ifPresent(file -> session.release(file.inode(), file.handle()));
+      killed.watch(r);
+      session.handover().handle(r, operation);
+    }
+  }
+
+  /** Sets the root inode numbering. Must be called before the first request. */
+  public void setRoots(RootInodeMapping rootInodeMapping) {
+    session.notifier().setRoots(rootInodeMapping);
+  }
+
+  /** Starts notifying the kernel of other clients' changes, on that channel. */
+  public void startNotifications(FuseChannel channel) {
+    session.notifier().start(channel);
+    session.fs().delegations().takeFor(session.kernel());
+  }
+
+  /** Names the mount point, below which renamed directories are looked up. */
+  public void mountedOn(Path directory) {
+    session.kernel().renames().start(directory);
+  }
+
+  /** Returns the kernel's INIT offer, in the form that a takeover expects. */
+  public InitIn offer() {
+    return init.offer();
+  }
+
+  /** Starts recording the state that the next process needs. */
+  public void recordHandoverState(HandoverState state) {
+    session.handover().begin(state);
+    session.removed().recordTo(state.removals());
+  }
+
+  /** Restores the previous process's state and continues recording. Must be called first. */
+  public void takeOver(HandoverState state) throws InterruptedException {
+    setRoots(state.mount().rootInodeMapping());
+    init.restore(state.mount().minor(), state.mount().flags());
+    session.removed().recordTo(state.removals());
+    for (HandoverHandleTable.Handle h : session.handover().takeOver(state)) {
+      session.handles().opened(h.file().handle(), h.file().inode(), h.readWrite());
+      session.kernel().pages().opened(h.file().inode(), true);
+      session.kernel().sizes().opened(h.file().inode(), Optional.empty());
+      session.handles().markDirect(h.file().handle());
+    }
+  }
+
+  /**
+   * Asks the kernel to resend the previous process's unanswered requests. Returns false if it
+   * refuses.
+   */
+  public boolean resend() {
+    session
+        .kernel()
+        .pages()
+        .inodes(any -> true)
+        .forEach(inode -> session.pageInvalidator().drop(inode, 0));
+    // One request per partition starts the delegation leases.
+    session.kernel().pages().inodes(any -> true).stream()
+        .collect(Collectors.toMap(PartitionId::numberOf, inode -> inode, (one, other) -> one))
+        .values()
+        .forEach(session.fs()::getAttributes);
+    return session.notifier().resend();
+  }
+
+  public void acceptRemounts(RemountProtocol requests) {
+    session.handover().acceptRemounts(requests);
+  }
+
+  /** True once INIT has been answered. */
+  public boolean isReady() {
+    return init.isDone();
+  }
+
+  /** Describes the negotiated protocol for logs and errors. */
+  public String describeNegotiation() {
+    return init.describe();
+  }
+
+  /**
+   * Stops background work and notifications. Returns false if a thread may still be notifying after
+   * the timeout.
+   */
+  public boolean shutDown(Duration limit) throws InterruptedException {
+    session.shutDown();
+    return session.notifier().stop(limit);
+  }
+
+  /**
+   * Flushes and releases the handles that the kernel will never release, and syncs all other
+   * changes. Completes when everything is done, with any failures in the results.
+   */
+  public CompletableFuture<List<Result<Done>>> flushAndReleaseAll() {
+    InodeFileSystem fs = session.fs();
+    List<CompletableFuture<Result<Done>>> ends = new ArrayList<>();
+    for (long handle : session.handles().handles()) {
+      boolean unused = session.handles().released(handle);
+      ends.add(
+          fs.flush(handle)
+              .thenCompose(flushed -> fs.release(handle).thenApply(released -> flushed))
+              .toCompletableFuture());
+    }
+    return CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new))
+        .thenCompose(all -> fs.sync())
+        .thenCompose(synced -> fs.delegations().end().thenApply(none -> synced))
+        .thenApply(
+            synced ->
+                Stream.concat(ends.stream().map(CompletableFuture::join), Stream.of(synced))
+                    .toList());
+  }
+}

@@ -1,0 +1,195 @@
+package io.troupe.fuse.ops;
+
+import io.troupe.actors.access.AsyncResults;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.fuse.cache.KernelCache;
+import io.troupe.fuse.transport.KernelNotifier;
+import io.troupe.fuse.transport.PageCacheInvalidator;
+import io.troupe.gateway.fs.InodeFileSystem;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/** The state that the operations of one mount share. */
+final class FuseSession {
+  private static final int TASK_DELAY_MILLIS = 500;
+
+  private final InodeFileSystem fs;
+  private final KernelCachePolicy cachePolicy;
+  private final InstantSource clock;
+  private final FuseHandleTable handles = new FuseHandleTable();
+  private final PageCacheRevalidator pages = new PageCacheRevalidator();
+  private final ReportedAttributeCache attributes = new ReportedAttributeCache();
+  private final ReportedEntryCache names = new ReportedEntryCache();
+  private final RemovedInodeCache removed = new RemovedInodeCache();
+  private final StaleOpenDetector staleOpenDetector = new StaleOpenDetector();
+  private final AppendSequencer appends =
+      new AppendSequencer(
+          (delay, task) ->
+              CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS)
+                  .execute(task));
+  private final EstaleRetryPreopener preopener;
+  private final AccessTimeUpdater accessTimeUpdater;
+  private final AllocatedSizeCache allocatedSizes;
+  private final KernelNotifier notifier = new KernelNotifier();
+  private final PageCacheInvalidator pageInvalidator = new PageCacheInvalidator(notifier);
+  private final KernelCache kernel;
+  private final FuseLockHandler locking;
+  private final Init init;
+  private final HandoverRecorder handover;
+  private final RecentlyCreatedFileCache createdFiles;
+  private final NegativeAclCache negativeAcls;
+
+  FuseSession(
+      InodeFileSystem fs,
+      KernelCachePolicy cachePolicy,
+      InstantSource clock,
+      boolean setsAccessTimes) {
+    this.fs = fs;
+    this.cachePolicy = cachePolicy;
+    this.handover = new HandoverRecorder(fs);
+    this.init = new Init(cachePolicy);
+    this.clock = clock;
+    this.kernel =
+        new KernelCache(
+            fs,
+            notifier,
+            pageInvalidator,
+            cachePolicy.entries(),
+            cachePolicy.attributes(),
+            init::expiresNames);
+    Executor delayed = CompletableFuture.delayedExecutor(TASK_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+    this.allocatedSizes = new AllocatedSizeCache(fs, clock);
+    this.preopener = new EstaleRetryPreopener(fs, delayed);
+    this.accessTimeUpdater = new AccessTimeUpdater(fs, clock, delayed, setsAccessTimes);
+    this.locking = new FuseLockHandler(fs.locks(), handover, pageInvalidator);
+    this.createdFiles = new RecentlyCreatedFileCache(clock, cachePolicy.attributes());
+    this.negativeAcls = new NegativeAclCache(clock);
+  }
+
+  InodeFileSystem fs() {
+    return fs;
+  }
+
+  HandoverRecorder handover() {
+    return handover;
+  }
+
+  Init init() {
+    return init;
+  }
+
+  KernelCachePolicy cachePolicy() {
+    return cachePolicy;
+  }
+
+  /** Returns the source of timestamps that the kernel leaves to the server. */
+  InstantSource clock() {
+    return clock;
+  }
+
+  FuseHandleTable handles() {
+    return handles;
+  }
+
+  PageCacheRevalidator pages() {
+    return pages;
+  }
+
+  ReportedAttributeCache attributes() {
+    return attributes;
+  }
+
+  /** Drops the state of an inode that the kernel has evicted. */
+  void forgotten(long inode) {
+    pages.forgotten(inode);
+    kernel.directories().remove(inode);
+    removed.forgotten(inode);
+  }
+
+  /** Stops background work and cancels lock waits, at unmount. */
+  void shutDown() {
+    fs.locks().end();
+    accessTimeUpdater.discardQueued();
+    preopener.releaseAll();
+    kernel.renames().stop();
+  }
+
+  EstaleRetryPreopener preopener() {
+    return preopener;
+  }
+
+  AccessTimeUpdater accessTimes() {
+    return accessTimeUpdater;
+  }
+
+  AllocatedSizeCache allocatedSizes() {
+    return allocatedSizes;
+  }
+
+  FuseLockHandler locking() {
+    return locking;
+  }
+
+  KernelNotifier notifier() {
+    return notifier;
+  }
+
+  KernelCache kernel() {
+    return kernel;
+  }
+
+  /** Releases a handle that the kernel has closed or never received. */
+  CompletionStage<Result<Done>> release(long inode, long handle) {
+    if (handles.released(handle)) {
+      kernel.pages().released(inode);
+      kernel.sizes().released(inode);
+      appends.released(handle);
+    }
+    return handover.release(inode, handle);
+  }
+
+  /** Completes when the kernel may be given the result of a truncate or attribute change. */
+  CompletionStage<Result<Attributes>> changed(CompletionStage<Result<Attributes>> change) {
+    return AsyncResults.then(
+        change, a -> kernel.sizes().changed(a).thenApply(none -> Result.ok(a)));
+  }
+
+  AppendSequencer appends() {
+    return appends;
+  }
+
+  PageCacheInvalidator pageInvalidator() {
+    return pageInvalidator;
+  }
+
+  ReportedEntryCache names() {
+    return names;
+  }
+
+  RemovedInodeCache removed() {
+    return removed;
+  }
+
+  /**
+   * Whether the kernel has probably reached the file through a stale name. True for a thread's
+   * first request for an unlinked file that this mount has not removed.
+   */
+  boolean isStale(Attributes file, int thread) {
+    return file.nlink() == 0
+        && removed.of(file.inode()).isEmpty()
+        && !staleOpenDetector.wasRefused(thread, file.inode());
+  }
+
+  RecentlyCreatedFileCache createdFiles() {
+    return createdFiles;
+  }
+
+  NegativeAclCache negativeAcls() {
+    return negativeAcls;
+  }
+}

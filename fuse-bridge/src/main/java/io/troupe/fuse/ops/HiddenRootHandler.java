@@ -1,0 +1,65 @@
+package io.troupe.fuse.ops;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.FileType;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.fuse.protocol.AttrOut;
+import io.troupe.fuse.protocol.EntryOut;
+import io.troupe.fuse.protocol.FuseOpcode;
+import io.troupe.fuse.protocol.KernelCacheTimeout;
+import io.troupe.fuse.protocol.RootInodeMapping;
+import io.troupe.fuse.transport.FuseRequest;
+import java.time.Duration;
+
+/**
+ * Serves the hidden first root of a mount, whose only entry is the second root. See {@link
+ * RootInodeMapping}.
+ */
+final class HiddenRootHandler implements FuseOperation {
+  private static final Attributes DIRECTORY =
+      new Attributes(
+          FileId.ROOT_INODE,
+          FileType.DIRECTORY.bits() | 0700,
+          2,
+          0,
+          0,
+          0,
+          0,
+          0,
+          FileTime.EPOCH,
+          FileTime.EPOCH,
+          FileTime.EPOCH);
+
+  @Override
+  public void handle(FuseRequest r) {
+    switch (r.opcode()) {
+      case FuseOpcode.GETATTR -> {
+        AttrOut.write(r.memory(), FuseRequest.REPLY_BODY, DIRECTORY, 0, KernelCacheTimeout.NONE);
+        r.reply(AttrOut.BYTES);
+      }
+      case FuseOpcode.LOOKUP -> lookup(r);
+      case FuseOpcode.GETXATTR -> r.fail(Errno.ENODATA);
+      case FuseOpcode.FORGET -> r.noReply();
+      default -> r.fail(Errno.EPERM);
+    }
+  }
+
+  private static void lookup(FuseRequest r) {
+    if (!FuseRequestArguments.name(r, 0).equals(Name.of(RootInodeMapping.SECOND_NAME))) {
+      r.fail(Errno.ENOENT);
+      return;
+    }
+    EntryOut.write(
+        r.memory(),
+        FuseRequest.REPLY_BODY,
+        DIRECTORY,
+        0,
+        KernelCacheTimeout.of(Duration.ofDays(1)),
+        KernelCacheTimeout.NONE);
+    EntryOut.renumber(r.memory(), FuseRequest.REPLY_BODY, RootInodeMapping.TWO);
+    r.reply(EntryOut.BYTES);
+  }
+}

@@ -1,0 +1,35 @@
+package io.troupe.fuse.takeover;
+
+import io.troupe.fuse.libc.MemoryFile;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Describes how to start the next process of a mount.
+ *
+ * @param variables additions to the environment of this process
+ * @param files files that the next process inherits after a crash
+ * @param timeout time for the process to start, connect and take over
+ */
+public record MountRestartCommand(
+    List<String> command, Map<String, String> variables, List<MemoryFile> files, Duration timeout) {
+  /** For a mount that ends with its process. */
+  static final MountRestartCommand NONE =
+      new MountRestartCommand(List.of(), Map.of(), List.of(), Duration.ZERO);
+
+  /** A mutable map, without the variables that have started this process as a successor. */
+  Map<String, String> environment(Path mount) {
+    Map<String, String> all = new HashMap<>(System.getenv());
+    all.putAll(variables);
+    List.of(
+            HandoverDescriptors.VARIABLE,
+            RemountStandby.VARIABLE,
+            TakeoverAttempt.VARIABLE,
+            MountSupervisor.VARIABLE)
+        .forEach(all::remove);
+    return new MountPathFilter(mount).removeFrom(all);
+  }
+}

@@ -1,0 +1,90 @@
+package io.troupe.fuse.cache;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.FileId;
+import io.troupe.fuse.memory.MemoryFileSystem;
+import io.troupe.fuse.transport.KernelNotifier;
+import io.troupe.fuse.transport.PageCacheInvalidator;
+import io.troupe.gateway.delegation.Delegations;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+/** Tests when prefetched content may replace the kernel's pages. */
+final class KernelPageCacheTrackerTest {
+  private final Attributes file =
+      MemoryFileSystem.inline()
+          .getAttributes(FileId.ROOT_INODE)
+          .toCompletableFuture()
+          .join()
+          .orThrow();
+  private final AtomicBoolean isHeld = new AtomicBoolean(true);
+  private final KernelPageCacheTracker pages =
+      new KernelPageCacheTracker(
+          new Delegations() {
+            @Override
+            public long validNanos(Attributes attributes) {
+              return isHeld.get() ? 1 : 0;
+            }
+          },
+          new PageCacheInvalidator(new KernelNotifier()));
+
+  @Test
+  void filledPagesStayUntilTheNextRecall() {
+    pages.opened(file.inode(), false);
+
+    assertThat(pages.fill(file, () -> true)).isTrue();
+    assertThat(pages.recalled(file.inode())).isPresent();
+  }
+
+  @Test
+  void aRecallDuringTheStoreDoesNotHideThePagesFromTheNextOne() {
+    pages.opened(file.inode(), true);
+
+    assertThat(pages.fill(file, () -> pages.recalled(file.inode()).isPresent())).isTrue();
+    assertThat(pages.recalled(file.inode())).isPresent();
+  }
+
+  @Test
+  void pagesAreDroppedAfterAFailedStore() {
+    pages.opened(file.inode(), false);
+
+    assertThat(pages.fill(file, () -> false)).isFalse();
+  }
+
+  @Test
+  void pagesAreDroppedIfTheFileChangesDuringTheStore() {
+    pages.opened(file.inode(), false);
+
+    assertThat(pages.fill(file, () -> isHeld.getAndSet(false))).isFalse();
+  }
+
+  @Test
+  void nothingIsStoredWhileAnotherHandleMayLockPages() {
+    pages.opened(file.inode(), false);
+    pages.opened(file.inode(), false);
+    AtomicBoolean isStored = new AtomicBoolean();
+
+    assertThat(pages.fill(file, () -> !isStored.getAndSet(true))).isFalse();
+    assertThat(isStored).isFalse();
+  }
+
+  @Test
+  void anotherOpenWaitsForTheStore() throws InterruptedException {
+    pages.opened(file.inode(), false);
+    Thread opener = new Thread(() -> pages.opened(file.inode(), false));
+
+    assertThat(pages.fill(file, () -> blocks(opener))).isTrue();
+    assertThat(opener.join(Duration.ofSeconds(10))).isTrue();
+  }
+
+  private static boolean blocks(Thread thread) {
+    thread.start();
+    while (thread.isAlive() && thread.getState() != Thread.State.WAITING) {
+      Thread.onSpinWait();
+    }
+    return thread.isAlive();
+  }
+}

@@ -1,0 +1,220 @@
+package io.troupe.lease.flease;
+
+import io.troupe.actors.id.CellId;
+import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.lease.Ballot;
+import io.troupe.actors.lease.Lease;
+import io.troupe.actors.lease.LeaseMessage;
+import io.troupe.lease.flease.LeaseSafetyRules.Rule;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The promises and votes of one participant in one cell. They are kept only in memory. To make up
+ * for state lost by a restart or eviction, the acceptor ignores rounds that began before {@code
+ * muteUntil}.
+ */
+final class LeaseAcceptor {
+  private final CellId cell;
+  private final LeaseTiming timing;
+  private final LeaseSafetyRules rules;
+  private final LeaseExpiry expiry;
+  private final long muteUntil;
+  private long view;
+  private Ballot promised = Ballot.NONE;
+  private Ballot votedIn = Ballot.NONE;
+  private @Nullable Lease vote;
+
+  /** A lease that this participant knows a majority has voted for. */
+  private @Nullable Lease chosen;
+
+  private Epoch epoch;
+  private long touched;
+
+  /**
+   * Creates an acceptor without promises or votes.
+   *
+   * @param view all older views are closed
+   * @param muteUntil rounds that began earlier get no reply
+   * @param epoch the highest known lease epoch
+   */
+  LeaseAcceptor(CellId cell, LeaseExpiry expiry, long view, Epoch epoch, long muteUntil, long now) {
+    this.cell = cell;
+    this.timing = expiry.timing();
+    this.rules = expiry.rules();
+    this.expiry = expiry;
+    this.view = view;
+    this.epoch = epoch;
+    this.muteUntil = muteUntil;
+    this.touched = now;
+  }
+
+  Optional<LeaseMessage> prepare(NodeId from, LeaseMessage.Prepare m, boolean alone, long now) {
+    if (isStaleView(m.view())) {
+      return wrongView(m.ballot());
+    }
+    if (isMuteFor(m.began(), alone)) {
+      return Optional.empty();
+    }
+    if (m.ballot().isBelow(promised)) {
+      return Optional.of(new LeaseMessage.Outbid(cell, m.ballot(), promised));
+    }
+    Lease known = chosen;
+    if (known != null && !known.holder().equals(from) && !expiry.isExpired(known, now)) {
+      // A promise would needlessly prevent the holder from renewing in one round trip.
+      return Optional.of(new LeaseMessage.Held(cell, m.ballot(), known));
+    }
+    promised = m.ballot();
+    touched = now;
+    Optional<LeaseMessage.Vote> voted =
+        vote == null ? Optional.empty() : Optional.of(new LeaseMessage.Vote(votedIn, vote));
+    return Optional.of(new LeaseMessage.Promise(cell, m.ballot(), voted, epoch));
+  }
+
+  Optional<LeaseMessage> accept(LeaseMessage.Accept m, boolean alone, long now) {
+    if (isStaleView(m.view())) {
+      return wrongView(m.ballot());
+    }
+    if (isMuteFor(m.began(), alone) || !isVotable(m.lease(), now)) {
+      return Optional.empty();
+    }
+    if (rules.isEnabled(Rule.PROMISE) && m.ballot().isBelow(promised)) {
+      return Optional.of(new LeaseMessage.Outbid(cell, m.ballot(), promised));
+    }
+    return vote(m.ballot(), m.lease(), now);
+  }
+
+  Optional<LeaseMessage> renew(LeaseMessage.Renew m, long now) {
+    if (isStaleView(m.view())) {
+      return wrongView(m.ballot());
+    }
+    if (!isVotable(m.lease(), now)) {
+      return Optional.empty();
+    }
+    if (rules.isEnabled(Rule.PROMISE) && m.ballot().isBelow(promised)) {
+      return Optional.of(new LeaseMessage.Outbid(cell, m.ballot(), promised));
+    }
+    if (!m.ballot().equals(votedIn)) {
+      return Optional.of(new LeaseMessage.Forgotten(cell, m.ballot()));
+    }
+    Optional<LeaseMessage> answer = vote(m.ballot(), m.lease(), now);
+    if (answer.isPresent()) {
+      // Only a holder renews.
+      chosen = vote;
+    }
+    return answer;
+  }
+
+  private Optional<LeaseMessage> vote(Ballot ballot, Lease lease, long now) {
+    Lease before = vote;
+    if (before != null && before.isSameAs(lease) && before.isReleased()) {
+      // A late message: the holder has already released this lease.
+      return Optional.empty();
+    }
+    boolean repeated = ballot.equals(votedIn) && before != null && before.until() > lease.until();
+    if (!repeated) {
+      vote = lease;
+    }
+    votedIn = ballot;
+    promised = ballot;
+    touched = now;
+    raiseEpoch(lease.epoch());
+    if (chosen != null && chosen.epoch().compareTo(lease.epoch()) < 0) {
+      chosen = null;
+    }
+    return Optional.of(new LeaseMessage.Accepted(cell, ballot, lease.until()));
+  }
+
+  /** Whether the lease is still valid and has an expiry that a correct proposer could have set. */
+  private boolean isVotable(Lease lease, long now) {
+    return expiry.isValid(lease, now) && expiry.isPlausible(lease, now);
+  }
+
+  /**
+   * Whether a round falls in the mute period. A cell's only participant is never mute, because its
+   * leases ended with its previous process.
+   */
+  private boolean isMuteFor(long began, boolean alone) {
+    return !alone && began < muteUntil;
+  }
+
+  void learn(Lease lease, long now) {
+    raiseEpoch(lease.epoch());
+    if (!expiry.isPlausible(lease, now)) {
+      return;
+    }
+    Lease voted = vote;
+    boolean over = voted != null && voted.isSameAs(lease) && voted.isReleased();
+    boolean older =
+        chosen != null
+            && (chosen.epoch().compareTo(lease.epoch()) > 0
+                || (chosen.isSameAs(lease) && chosen.until() >= lease.until()));
+    if (!over && !older) {
+      chosen = lease;
+    }
+  }
+
+  /**
+   * Handles a release by the holder, after which no node acts under that lease, whatever the votes.
+   */
+  void onReleased(NodeId holder, Epoch ended) {
+    if (vote != null && vote.epoch().equals(ended) && vote.holder().equals(holder)) {
+      vote = vote.released();
+    }
+    if (chosen != null && chosen.epoch().equals(ended) && chosen.holder().equals(holder)) {
+      chosen = null;
+    }
+    raiseEpoch(ended);
+  }
+
+  private void raiseEpoch(Epoch seen) {
+    if (seen.compareTo(epoch) > 0) {
+      epoch = seen;
+    }
+  }
+
+  private boolean isStaleView(long proposerView) {
+    if (proposerView > view) {
+      view = proposerView;
+    }
+    return proposerView < view && rules.isEnabled(Rule.VIEW);
+  }
+
+  private Optional<LeaseMessage> wrongView(Ballot ballot) {
+    return Optional.of(new LeaseMessage.WrongView(cell, ballot, view));
+  }
+
+  /**
+   * Stops voting in all views up to and including the given one.
+   *
+   * @return the true time by which all leases have expired that this participant voted for,
+   *     including forgotten votes
+   */
+  long close(long closed, long now) {
+    view = Math.max(view, closed + 1);
+    long free = vote == null ? Lease.RELEASED : vote.until();
+    return Math.max(free, muteUntil < now ? Lease.RELEASED : muteUntil - timing.drift());
+  }
+
+  long view() {
+    return view;
+  }
+
+  Epoch epoch() {
+    return epoch;
+  }
+
+  /** Another node's chosen lease, unless it has certainly expired. */
+  Optional<Lease> heldByOther(NodeId self, long now) {
+    Lease known = chosen;
+    return known != null && !known.holder().equals(self) && !expiry.isExpired(known, now)
+        ? Optional.of(known)
+        : Optional.empty();
+  }
+
+  /** The time of the last promise or vote. */
+  long touched() {
+    return touched;
+  }
+}

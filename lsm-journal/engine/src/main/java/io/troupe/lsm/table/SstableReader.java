@@ -1,0 +1,290 @@
+package io.troupe.lsm.table;
+
+import io.troupe.lsm.CorruptionException;
+import io.troupe.lsm.disk.Disk;
+import io.troupe.lsm.disk.DiskFile;
+import io.troupe.lsm.entry.Found;
+import io.troupe.lsm.range.RangeTombstones;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An open table. Its fence and range tombstones are in memory; filters, index blocks and data
+ * blocks are loaded through the {@link BlockCache}. Thread-safe.
+ *
+ * <p>The object stays usable after its file is closed, because tables are immutable and {@link
+ * TableCache} reopens the file on a cache miss. The file is reference-counted: it closes once the
+ * table cache has evicted it and the last read has finished, or earlier if a reading thread is
+ * interrupted.
+ */
+final class SstableReader {
+
+  private final long number;
+  private final String name;
+  private final DiskFile file;
+  private final long sectionsEnd;
+  private final AtomicInteger references = new AtomicInteger(1); // the table cache holds one
+  private final FencePointerIndex fence;
+  private final RangeTombstones ranges;
+  private final TableCache tables;
+
+  // Direct references to cached blocks, which save the hash lookup.
+  private final AtomicReferenceArray<@Nullable SstableBlock> filters;
+  private final AtomicReferenceArray<@Nullable SstableBlock> indices;
+  private final AtomicReferenceArray<@Nullable AtomicReferenceArray<@Nullable SstableBlock>> data;
+
+  /** The table cache's CLOCK bit, set by readers. Races are harmless. */
+  boolean referenced = true;
+
+  private SstableReader(
+      long number,
+      String name,
+      DiskFile file,
+      long sectionsEnd,
+      FencePointerIndex fence,
+      RangeTombstones ranges,
+      TableCache tables) {
+    this.number = number;
+    this.name = name;
+    this.file = file;
+    this.sectionsEnd = sectionsEnd;
+    this.fence = fence;
+    this.ranges = ranges;
+    this.tables = tables;
+    this.filters = new AtomicReferenceArray<>(fence.parts());
+    this.indices = new AtomicReferenceArray<>(fence.parts());
+    this.data = new AtomicReferenceArray<>(fence.parts());
+  }
+
+  static SstableReader open(Disk disk, long number, TableCache tables) throws IOException {
+    String name = TableFormat.fileName(number);
+    DiskFile file = disk.open(name);
+    boolean done = false;
+    try {
+      long size = file.size();
+      long footerAt = size - TableFormat.FOOTER_BYTES;
+      if (footerAt < 0) {
+        throw new CorruptionException(name, 0, "the file has only " + size + " bytes");
+      }
+      TableFormat.Footer footer =
+          TableFormat.decodeFooter(
+              name, footerAt, read(name, file, footerAt, TableFormat.FOOTER_BYTES));
+      if (footer.fileNumber() != number) {
+        throw new CorruptionException(
+            name, footerAt + 8, "the file says that it is number " + footer.fileNumber());
+      }
+      var codec = new TableSectionCodec();
+      FencePointerIndex fence =
+          FencePointerIndex.decode(
+              section(
+                  name, file, number, footerAt, footer.fenceOffset(), footer.fenceLength(), codec));
+      RangeTombstones ranges = RangeTombstones.NONE;
+      if (footer.ranges() > 0) {
+        ranges =
+            RangeTombstones.of(
+                RangeTombstoneCodec.decode(
+                    section(
+                        name,
+                        file,
+                        number,
+                        footerAt,
+                        footer.rangesOffset(),
+                        footer.rangesLength(),
+                        codec)));
+      }
+      done = true;
+      return new SstableReader(number, name, file, footerAt, fence, ranges, tables);
+    } finally {
+      if (!done) {
+        file.close();
+      }
+    }
+  }
+
+  long number() {
+    return number;
+  }
+
+  String name() {
+    return name;
+  }
+
+  FencePointerIndex fence() {
+    return fence;
+  }
+
+  RangeTombstones ranges() {
+    return ranges;
+  }
+
+  /** Returns the offset of the footer. */
+  long sectionsEnd() {
+    return sectionsEnd;
+  }
+
+  /** Looks up a key, like {@link io.troupe.lsm.memtable.SkipList#find}. */
+  boolean find(byte[] key, long hash, long sequence, Found result) throws IOException {
+    int part = fence.find(key, sequence);
+    if (part == fence.parts() || !mayContain(part, hash)) {
+      return false;
+    }
+    SstableBlock index = index(part, true);
+    int entry = index.firstFrom(key, sequence);
+    if (entry == index.count()) {
+      index.release();
+      throw new CorruptionException(
+          name, fence.indexOffset(part), "the index block ends before its last key");
+    }
+    SstableBlock block;
+    try {
+      block = data(part, index, entry, true, null);
+    } finally {
+      index.release();
+    }
+    if (block.find(key, hash, sequence, result)) {
+      result.hold(block);
+      return true;
+    }
+    block.release();
+    return false;
+  }
+
+  /** The index block of a part, pinned. */
+  SstableBlock index(int part, boolean fillCache) throws IOException {
+    SstableBlock seen = indices.getAcquire(part);
+    if (seen != null && seen.pin()) {
+      return seen;
+    }
+    SstableBlock block =
+        tables.block(this, fence.indexOffset(part), fence.indexLength(part), fillCache, null);
+    block.storeInSlot(indices, part);
+    return block;
+  }
+
+  /**
+   * Returns the pinned data block that an index entry points to.
+   *
+   * @param window the cursor's read-ahead window; null for a point lookup
+   */
+  SstableBlock data(
+      int part,
+      SstableBlock index,
+      int entry,
+      boolean fillCache,
+      @Nullable TableReadAheadWindow window)
+      throws IOException {
+    AtomicReferenceArray<@Nullable SstableBlock> blocks = data.getAcquire(part);
+    SstableBlock seen = blocks == null ? null : blocks.getAcquire(entry);
+    if (seen != null && seen.pin()) {
+      tables.recordHit();
+      return seen;
+    }
+    MemorySegment memory = index.memory();
+    int at = index.value(entry);
+    long offset = BlockEntryDecoder.longVarint(memory, at);
+    int length =
+        (int) BlockEntryDecoder.longVarint(memory, BlockEntryDecoder.skipVarint(memory, at));
+    SstableBlock block = tables.block(this, offset, length, fillCache, window);
+    if (block.isCached()) {
+      if (blocks == null) {
+        data.compareAndSet(part, null, new AtomicReferenceArray<>(index.count()));
+        blocks = data.getAcquire(part);
+      }
+      if (blocks != null) {
+        block.storeInSlot(blocks, entry);
+      }
+    }
+    return block;
+  }
+
+  /** Whether the table may contain the key in the first {@code keyLength} bytes of the array. */
+  boolean mayHave(byte[] key, int keyLength, long hash) throws IOException {
+    int part = fence.find(key, keyLength, Long.MAX_VALUE);
+    return part < fence.parts() && mayContain(part, hash);
+  }
+
+  private boolean mayContain(int part, long hash) throws IOException {
+    SstableBlock seen = filters.getAcquire(part);
+    if (seen != null) {
+      boolean may = BlockedBloomFilter.mayContain(seen.memory(), seen.start(), seen.length(), hash);
+      if (seen.isPresent()) {
+        seen.touch();
+        return may;
+      }
+    }
+    SstableBlock filter = tables.filter(this, fence.filterOffset(part), fence.filterLength(part));
+    boolean may =
+        BlockedBloomFilter.mayContain(filter.memory(), filter.start(), filter.length(), hash);
+    filter.storeInSlot(filters, part);
+    filter.release();
+    return may;
+  }
+
+  /** Adds a reference to the file. Returns false if it is already closed and must be reopened. */
+  boolean retain() {
+    while (true) {
+      int now = references.get();
+      if (now == 0) {
+        return false;
+      }
+      if (references.compareAndSet(now, now + 1)) {
+        return true;
+      }
+    }
+  }
+
+  /** Drops a reference, and closes the file after the last one. */
+  void release() throws IOException {
+    if (references.decrementAndGet() == 0) {
+      file.close();
+    }
+  }
+
+  /** Fills a buffer from the file. The caller must hold a reference. */
+  void read(long offset, ByteBuffer target) throws IOException {
+    int length = target.remaining();
+    if (file.read(offset, target) != length) {
+      throw new CorruptionException(
+          name, offset, "the file ends within a section of " + length + " bytes");
+    }
+  }
+
+  private static ByteBuffer section(
+      String name,
+      DiskFile file,
+      long number,
+      long end,
+      long offset,
+      int length,
+      TableSectionCodec codec)
+      throws IOException {
+    checkBounds(name, offset, length, end);
+    ByteBuffer stored = read(name, file, offset, length);
+    ByteBuffer body = ByteBuffer.allocate(codec.verify(stored, name, number, offset));
+    codec.decode(stored, MemorySegment.ofBuffer(body), name, offset);
+    return body;
+  }
+
+  /** Checks that a section lies within the file. */
+  static void checkBounds(String name, long offset, int length, long end)
+      throws CorruptionException {
+    if (offset < 0 || length < TableFormat.TRAILER_BYTES || offset > end - length) {
+      throw new CorruptionException(
+          name, offset, "a section of " + length + " bytes is not within the file");
+    }
+  }
+
+  private static ByteBuffer read(String name, DiskFile file, long offset, int length)
+      throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(length);
+    if (file.read(offset, bytes) != length) {
+      throw new CorruptionException(
+          name, offset, "the file ends within a section of " + length + " bytes");
+    }
+    return bytes.flip();
+  }
+}

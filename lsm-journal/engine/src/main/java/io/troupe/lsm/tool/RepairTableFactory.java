@@ -1,0 +1,41 @@
+package io.troupe.lsm.tool;
+
+import io.troupe.lsm.StoreOptions;
+import io.troupe.lsm.disk.Disk;
+import io.troupe.lsm.table.TableFormat;
+import io.troupe.lsm.table.TableWriter;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Creates a repair's new tables under unused file numbers. */
+final class RepairTableFactory {
+
+  static final StoreOptions OPTIONS = StoreOptions.defaults();
+
+  private final Disk disk;
+  private final List<Long> created = new ArrayList<>();
+  private long next;
+
+  RepairTableFactory(Disk disk, long first) {
+    this.disk = disk;
+    this.next = first;
+  }
+
+  TableWriter createWriter(int index, int level) throws IOException {
+    long number = nextFileNumber();
+    created.add(number);
+    return new TableWriter(disk, number, index, OPTIONS.blockBytes(), OPTIONS.compression(level));
+  }
+
+  long nextFileNumber() {
+    return next++;
+  }
+
+  /** Deletes the tables created so far, which no manifest references yet. */
+  void abandon() throws IOException {
+    for (long number : created) {
+      disk.delete(TableFormat.fileName(number));
+    }
+  }
+}

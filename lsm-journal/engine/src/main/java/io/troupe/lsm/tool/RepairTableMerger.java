@@ -1,0 +1,139 @@
+package io.troupe.lsm.tool;
+
+import io.troupe.lsm.compaction.Deeper;
+import io.troupe.lsm.compaction.VersionFilter;
+import io.troupe.lsm.disk.Disk;
+import io.troupe.lsm.entry.CursorOver;
+import io.troupe.lsm.entry.EntryCursor;
+import io.troupe.lsm.entry.MergeCursor;
+import io.troupe.lsm.range.RangeTombstones;
+import io.troupe.lsm.table.BlockCache;
+import io.troupe.lsm.table.TableCache;
+import io.troupe.lsm.table.TableWriter;
+import io.troupe.lsm.version.TableMeta;
+import io.troupe.lsm.version.Version;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Merges tables of an index whose levels are unknown into sorted, disjoint tables, ordering
+ * versions by sequence number.
+ */
+final class RepairTableMerger implements AutoCloseable {
+
+  private static final long[] NO_SNAPSHOTS = {};
+  private static final long CACHE_BYTES = 8L << 20;
+
+  private final TableCache cache;
+
+  RepairTableMerger(Disk disk) {
+    this.cache =
+        new TableCache(
+            disk, new BlockCache(CACHE_BYTES), RepairTableFactory.OPTIONS.maxOpenTables());
+  }
+
+  /**
+   * Finds the redundant tables among those given.
+   *
+   * @param rewritten maps the original numbers of rewritten tables to their new ones
+   */
+  SupersededTableFinder.Result findSuperseded(List<Long> before, Map<Long, Long> rewritten)
+      throws IOException {
+    return SupersededTableFinder.find(
+        new SupersededTableFinder.Source() {
+          @Override
+          public EntryCursor open() throws IOException {
+            return merged(currentNumbers(before, rewritten), before);
+          }
+
+          @Override
+          public long table(EntryCursor cursor) {
+            return ((TableTaggedCursor) cursor.current()).table;
+          }
+
+          @Override
+          public RangeTombstones ranges(Set<Long> without) throws IOException {
+            List<Long> others =
+                before.stream().filter(number -> !without.contains(number)).toList();
+            return RepairTableMerger.this.ranges(currentNumbers(others, rewritten));
+          }
+        });
+  }
+
+  /** Translates original table numbers to current ones. */
+  static List<Long> currentNumbers(List<Long> before, Map<Long, Long> rewritten) {
+    return before.stream().map(number -> rewritten.getOrDefault(number, number)).toList();
+  }
+
+  /** Writes tables for the last level. */
+  List<TableMeta> write(List<Long> numbers, int index, RepairTableFactory tables)
+      throws IOException {
+    List<TableMeta> written = new ArrayList<>();
+    int level = Version.LEVELS - 1;
+    TableWriter writer = null;
+    try (var kept =
+        new VersionFilter(
+            new DeduplicatingCursor(merged(numbers, numbers)),
+            NO_SNAPSHOTS,
+            ranges(numbers),
+            new Deeper(Version.empty(), index, -1, (table, key, length) -> false))) {
+      while (kept.next()) {
+        if (writer != null
+            && writer.bytes() >= RepairTableFactory.OPTIONS.tableBytes()
+            && !writer.endsWith(kept.keyBuffer(), kept.keyLength())) {
+          written.add(writer.finish());
+          writer.close();
+          writer = null;
+        }
+        if (writer == null) {
+          writer = tables.createWriter(index, level);
+        }
+        writer.add(kept);
+      }
+      if (writer != null) {
+        written.add(writer.finish());
+      }
+    } finally {
+      if (writer != null) {
+        writer.close();
+      }
+    }
+    return written;
+  }
+
+  @Override
+  public void close() throws IOException {
+    cache.close();
+  }
+
+  private RangeTombstones ranges(List<Long> numbers) throws IOException {
+    List<RangeTombstones> lists = new ArrayList<>();
+    for (long number : numbers) {
+      lists.add(cache.ranges(number));
+    }
+    return RangeTombstones.union(lists);
+  }
+
+  private EntryCursor merged(List<Long> numbers, List<Long> originalNumbers) throws IOException {
+    List<MergeCursor.Opening> sources = new ArrayList<>();
+    for (int i = 0; i < numbers.size(); i++) {
+      long number = numbers.get(i);
+      long from = originalNumbers.get(i);
+      sources.add(() -> new TableTaggedCursor(from, cache.ascending(number, new byte[0], false)));
+    }
+    return MergeCursor.opened(sources, false);
+  }
+
+  /** A cursor that remembers which table it reads. */
+  private static final class TableTaggedCursor extends CursorOver {
+    private final long table;
+
+    TableTaggedCursor(long table, EntryCursor source) {
+      super(source);
+      this.table = table;
+    }
+  }
+}

@@ -1,0 +1,89 @@
+package io.troupe.lsm.tool;
+
+import io.troupe.lsm.disk.Disk;
+import io.troupe.lsm.range.RangeTombstone;
+import io.troupe.lsm.table.TableFormat;
+import io.troupe.lsm.table.TableScan;
+import io.troupe.lsm.version.TableMeta;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Verifies a table and compares it with its manifest entry. */
+final class SstableVerifier implements TableScan.Visitor {
+
+  private final String name;
+  private final Consumer<Finding> found;
+  private boolean broken;
+
+  private SstableVerifier(String name, Consumer<Finding> found) {
+    this.name = name;
+    this.found = found;
+  }
+
+  static void run(Disk disk, TableMeta expected, Consumer<Finding> found) throws IOException {
+    run(disk, expected.number(), Optional.of(expected), found);
+  }
+
+  /** Verifies a table without a manifest entry. */
+  static void run(Disk disk, long number, Consumer<Finding> found) throws IOException {
+    run(disk, number, Optional.empty(), found);
+  }
+
+  private static void run(
+      Disk disk, long number, Optional<TableMeta> expected, Consumer<Finding> found)
+      throws IOException {
+    var check = new SstableVerifier(TableFormat.fileName(number), found);
+    try {
+      Optional<TableMeta> read = TableScan.scan(disk, number, check);
+      if (check.broken) {
+        return;
+      }
+      if (read.isEmpty()) {
+        check.broken(0, "the table is empty");
+      } else if (expected.isPresent()) {
+        check.compare(expected.get(), read.get());
+      }
+    } catch (IndexOutOfBoundsException | BufferUnderflowException e) {
+      check.broken(0, "its sections verify and make no sense: " + e);
+    }
+  }
+
+  private void compare(TableMeta expected, TableMeta read) {
+    checkEqual("index", expected.index(), read.index());
+    checkEqual("size", expected.bytes(), read.bytes());
+    checkEqual("number of entries", expected.entries(), read.entries());
+    checkEqual("number of deletes", expected.tombstones(), read.tombstones());
+    checkEqual("number of deletes of ranges", expected.ranges(), read.ranges());
+    checkEqual("lowest sequence number", expected.lowestSequence(), read.lowestSequence());
+    checkEqual("highest sequence number", expected.highestSequence(), read.highestSequence());
+    if (!Arrays.equals(expected.smallest(), read.smallest())) {
+      broken(0, "its smallest key is not the one in the manifest");
+    }
+    if (!Arrays.equals(expected.largest(), read.largest())
+        || expected.openEnd() != read.openEnd()) {
+      broken(0, "its largest key is not the one in the manifest");
+    }
+  }
+
+  private void checkEqual(String what, long expected, long read) {
+    if (expected != read) {
+      broken(0, "its " + what + " is " + read + ", the manifest says " + expected);
+    }
+  }
+
+  @Override
+  public void range(RangeTombstone range) {
+    if (Arrays.compareUnsigned(range.from(), range.to()) >= 0) {
+      broken(0, "it deletes a range that is empty");
+    }
+  }
+
+  @Override
+  public void broken(long offset, String what) {
+    broken = true;
+    found.accept(new Finding(true, name, offset, what));
+  }
+}

@@ -1,0 +1,235 @@
+package io.troupe.lsm.tool;
+
+import io.troupe.lsm.CorruptionException;
+import io.troupe.lsm.Index;
+import io.troupe.lsm.disk.Disk;
+import io.troupe.lsm.table.TableFormat;
+import io.troupe.lsm.version.Manifest;
+import io.troupe.lsm.version.TableMeta;
+import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.VersionEdit;
+import io.troupe.lsm.wal.WalReplay;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Assesses the damage to a store whose manifest is readable, and plans its repair. */
+final class StoreRepairPlanner {
+
+  private final Disk disk;
+  private final Version version;
+  private final Set<String> existingFiles;
+  private final List<VersionEdit.Added> kept = new ArrayList<>();
+  private final List<StoreRepairPlan.Rewrite> rewrites = new ArrayList<>();
+  private final List<Loss> losses = new ArrayList<>();
+  private final List<String> steps = new ArrayList<>();
+  private final Set<String> replaced = new TreeSet<>();
+  private final List<Index> indices = new ArrayList<>();
+
+  private StoreRepairPlanner(Disk disk, Version version) throws IOException {
+    this.disk = disk;
+    this.version = version;
+    this.existingFiles = Set.copyOf(disk.list());
+    this.indices.addAll(version.indices());
+  }
+
+  /**
+   * Computes the plan.
+   *
+   * @param broken the corrupt files
+   */
+  static StoreRepairPlan plan(Disk disk, Version version, Set<String> broken) throws IOException {
+    return new StoreRepairPlanner(disk, version).plan(broken);
+  }
+
+  private StoreRepairPlan plan(Set<String> broken) throws IOException {
+    for (int index = 0; index < version.indexCount(); index++) {
+      for (int level = 0; level < Version.LEVELS; level++) {
+        for (TableMeta table : version.level(index, level)) {
+          String name = TableFormat.fileName(table.number());
+          if (!existingFiles.contains(name)) {
+            dropMissingTable(name, table);
+          } else if (broken.contains(name)) {
+            rewrite(name, table, level);
+          } else {
+            kept.add(new VersionEdit.Added(level, table));
+          }
+        }
+      }
+    }
+    boolean logIsBroken = isLogBroken(broken);
+    Optional<StoreRepairPlan.LogConversion> log =
+        logIsBroken ? Optional.of(log()) : Optional.empty();
+    List<Long> segments = WalReplay.segments(disk);
+    long nextSegment = Math.max(version.walFrom(), segments.isEmpty() ? 1 : segments.getLast() + 1);
+    return new StoreRepairPlan(
+        Version.empty()
+            .apply(
+                new VersionEdit(
+                    indices,
+                    kept,
+                    List.of(),
+                    version.flushedSequence(),
+                    version.walFrom(),
+                    version.nextFile())),
+        rewrites,
+        List.of(),
+        log,
+        replaced,
+        firstFile(disk, version.nextFile()),
+        nextSegment,
+        losses,
+        steps,
+        List.of());
+  }
+
+  /** A number above those of all files. */
+  static long firstFile(Disk disk, long known) throws IOException {
+    long highest = Math.max(known - 1, Manifest.highestNumber(disk));
+    for (String name : disk.list()) {
+      highest = Math.max(highest, TableFormat.number(name).orElse(0L));
+    }
+    return highest + 1;
+  }
+
+  private void dropMissingTable(String name, TableMeta table) {
+    losses.add(
+        Loss.of(
+                name,
+                0,
+                "the table is missing; older versions of its keys, and what it deleted, can be"
+                    + " seen again")
+            .withIndex(table.index(), version)
+            .withKeyRange(Optional.of(table.smallest()), Optional.of(table.largest()))
+            .withSequenceRange(table.lowestSequence(), table.highestSequence()));
+    steps.add("drop " + name + ", which is missing");
+  }
+
+  private void rewrite(String name, TableMeta table, int level) throws IOException {
+    SalvagedTableCollector.Summary summary = SalvagedTableCollector.inspect(disk, table.number());
+    losses.addAll(narrowToTable(summary.losses(), table, version));
+    replaced.add(name);
+    if (summary.meta().isPresent()) {
+      steps.add(
+          "write "
+              + name
+              + " anew: "
+              + summary.meta().get().entries()
+              + " entries and "
+              + summary.meta().get().ranges()
+              + " deletes of ranges of "
+              + table.entries()
+              + " and "
+              + table.ranges());
+      rewrites.add(new StoreRepairPlan.Rewrite(table.number(), table.index(), level));
+    } else {
+      steps.add("drop " + name + ", of which nothing can be read");
+    }
+  }
+
+  /** Narrows a table's losses to the index, keys and sequence numbers in its manifest entry. */
+  static List<Loss> narrowToTable(List<Loss> losses, TableMeta table, Version version) {
+    return losses.stream()
+        .filter(
+            loss -> table.ranges() > 0 || !loss.what().equals(SalvagedTableCollector.RANGES_LOST))
+        .map(
+            loss ->
+                loss.withIndex(table.index(), version)
+                    .withKeyRange(
+                        loss.from().or(() -> Optional.of(table.smallest())),
+                        loss.through().or(() -> Optional.of(table.largest())))
+                    .withSequenceRange(table.lowestSequence(), table.highestSequence()))
+        .toList();
+  }
+
+  private boolean isLogBroken(Set<String> broken) {
+    long highest = version.all().stream().mapToLong(TableMeta::highestSequence).max().orElse(0);
+    return highest > version.flushedSequence()
+        || broken.stream().anyMatch(name -> name.endsWith(".log"));
+  }
+
+  private StoreRepairPlan.LogConversion log() throws IOException {
+    DamagedWalReader.ScanResult scanResult =
+        DamagedWalReader.analyze(disk, version.walFrom(), version.flushedSequence());
+    losses.addAll(losses(scanResult));
+    indices.addAll(declared(version, scanResult.names()));
+    steps.add(
+        "write "
+            + scanResult.plan().used().size()
+            + " frames of the log as tables, and end the log");
+    for (long segment : WalReplay.segments(disk)) {
+      if (segment >= version.walFrom()) {
+        replaced.add(WalReplay.fileName(segment));
+      }
+    }
+    return new StoreRepairPlan.LogConversion(
+        scanResult.plan(), Map.of(), version.flushedSequence());
+  }
+
+  /** Returns the losses in a damaged log. */
+  static List<Loss> losses(DamagedWalReader.ScanResult scanResult) {
+    List<Loss> losses = new ArrayList<>();
+    for (WalSalvagePlan.Gap gap : scanResult.plan().gaps()) {
+      losses.add(
+          Loss.of(
+                  WalReplay.fileName(gap.segment()),
+                  gap.offset(),
+                  "batches of the log; what they changed is as it was before them")
+              .withSequenceRange(gap.from(), gap.through()));
+    }
+    for (long segment : scanResult.unreadable()) {
+      losses.add(
+          Loss.of(
+                  WalReplay.fileName(segment),
+                  0,
+                  "the header of the segment does not verify: batches in it, if no other loss"
+                      + " names them, are behind all others")
+              .withSequenceRange(scanResult.plan().end() + 1, Long.MAX_VALUE));
+    }
+    return losses;
+  }
+
+  /** Returns the indices that the log declares and the version lacks. */
+  static List<Index> declared(Version version, Map<Integer, String> names) {
+    return names.entrySet().stream()
+        .filter(name -> version.indices().stream().noneMatch(known -> known.id() == name.getKey()))
+        .map(name -> new Index(name.getValue(), name.getKey()))
+        .toList();
+  }
+
+  /**
+   * Loads the newest intact manifest that CURRENT does not reference.
+   *
+   * @param above exclusive lower bound on the manifest number
+   * @param below exclusive upper bound on the manifest number
+   * @return empty if no such manifest has all its tables
+   */
+  static Optional<Version> findFallbackVersion(Disk disk, long above, long below)
+      throws IOException {
+    Set<String> existingFiles = Set.copyOf(disk.list());
+    for (long number : Manifest.numbers(disk).reversed()) {
+      if (number <= above || number >= below) {
+        continue;
+      }
+      Optional<Version> version = tryLoadManifest(disk, number);
+      if (version.isPresent()
+          && version.get().all().stream()
+              .allMatch(table -> existingFiles.contains(TableFormat.fileName(table.number())))) {
+        return version;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<Version> tryLoadManifest(Disk disk, long number) throws IOException {
+    try {
+      return Optional.of(Manifest.load(disk, number));
+    } catch (CorruptionException | IllegalStateException e) {
+      return Optional.empty(); // an older manifest may be intact
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package io.troupe.lsm.group;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+
+/** Reads untrusted bytes sequentially, with bounds checks. */
+final class CheckedByteReader {
+
+  private final String what;
+  private final ByteBuffer bytes;
+
+  /**
+   * Creates a reader for an array.
+   *
+   * @param what the name of the data in error messages
+   */
+  CheckedByteReader(String what, byte[] bytes) {
+    this.what = what;
+    this.bytes = ByteBuffer.wrap(bytes);
+  }
+
+  int u8() {
+    need(1);
+    return bytes.get() & 0xff;
+  }
+
+  int u16() {
+    need(2);
+    return bytes.getShort() & 0xffff;
+  }
+
+  int i32() {
+    need(4);
+    return bytes.getInt();
+  }
+
+  /** Reads a length or count, and rejects it if it exceeds the remaining bytes. */
+  int length() {
+    need(4);
+    int length = bytes.getInt();
+    if (length < 0 || length > bytes.remaining()) {
+      throw malformed("length " + Integer.toUnsignedLong(length));
+    }
+    return length;
+  }
+
+  /** A number that is not negative. */
+  long number() {
+    need(8);
+    long number = bytes.getLong();
+    if (number < 0) {
+      throw malformed("number " + number);
+    }
+    return number;
+  }
+
+  long i64() {
+    need(8);
+    return bytes.getLong();
+  }
+
+  byte[] bytes(int length) {
+    need(length);
+    byte[] taken = new byte[length];
+    bytes.get(taken);
+    return taken;
+  }
+
+  String text(int length) {
+    need(length);
+    try {
+      String text =
+          StandardCharsets.UTF_8
+              .newDecoder()
+              .decode(bytes.slice(bytes.position(), length))
+              .toString();
+      bytes.position(bytes.position() + length);
+      return text;
+    } catch (CharacterCodingException e) {
+      throw malformed("text that is not UTF-8");
+    }
+  }
+
+  int remaining() {
+    return bytes.remaining();
+  }
+
+  void expectEnd() {
+    if (bytes.hasRemaining()) {
+      throw malformed(bytes.remaining() + " bytes too many");
+    }
+  }
+
+  MalformedGroupDataException malformed(String why) {
+    return new MalformedGroupDataException(what + ": " + why + " at byte " + bytes.position());
+  }
+
+  private void need(int length) {
+    if (bytes.remaining() < length) {
+      throw malformed("truncated, " + length + " bytes were expected");
+    }
+  }
+}

@@ -1,0 +1,247 @@
+package io.troupe.lsm.group;
+
+import io.troupe.lsm.Durability;
+import io.troupe.lsm.Snapshot;
+import io.troupe.lsm.StoreException;
+import io.troupe.lsm.WriteBatch;
+import io.troupe.lsm.replicated.MemberId;
+import io.troupe.lsm.replicated.Membership;
+import io.troupe.lsm.replicated.Position;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Creates, loads and removes a group member's stored state. Methods block, so do not call them on
+ * an actor's thread.
+ */
+public final class GroupMemberStorage {
+
+  /**
+   * The base of a log that is added to existing state. An empty member cannot reach it with
+   * entries, and so gets a snapshot.
+   */
+  private static final Position ADOPTED = new Position(1, 1);
+
+  private final GroupStore store;
+  private final GroupSettings settings;
+  private final GroupLogStore log;
+  private final SnapshotStagingArea staging;
+  private final ResolvedKeyRanges ranges;
+  private final LogSizeTracker sizes;
+  private final LoadedLogState loaded;
+
+  private GroupMemberStorage(
+      GroupStore store,
+      GroupSettings settings,
+      GroupLogStore log,
+      SnapshotStagingArea staging,
+      ResolvedKeyRanges ranges,
+      LogSizeTracker sizes,
+      LoadedLogState loaded) {
+    this.store = store;
+    this.settings = settings;
+    this.log = log;
+    this.staging = staging;
+    this.ranges = ranges;
+    this.sizes = sizes;
+    this.loaded = loaded;
+  }
+
+  /**
+   * Durably creates a group in a store, unless it exists.
+   *
+   * @param first the initial membership, always the same on every member; a member that joins later
+   *     learns the current one from its peers
+   * @throws IllegalStateException if a removal of the group is unfinished
+   * @throws StoreException if the write fails
+   */
+  public static void create(GroupStore store, GroupId group, Membership first) {
+    new GroupLogStore(store, group).create(first);
+  }
+
+  /**
+   * Creates a group whose initial state is the unreplicated data already in its ranges, unless the
+   * group exists. Epoch 1 stands for the time before the log.
+   *
+   * @param name the name that {@link #names} returns
+   * @throws IllegalStateException as {@link #create}
+   */
+  public static void adopt(GroupStore store, GroupId group, String name, Membership first) {
+    var log = new GroupLogStore(store, group);
+    log.create(
+        new PositionAndMembership(ADOPTED, first),
+        batch -> {
+          log.promise(batch, ADOPTED.epoch());
+          log.putName(batch, name);
+        });
+  }
+
+  /**
+   * Creates an empty member of an existing group, unless the store has one. Finishes an interrupted
+   * removal first. The member receives the state as a snapshot, or as entries if the log is still
+   * complete.
+   *
+   * @param ranges the keys that the group owns
+   * @param self a member id that was never used, since a returning node has lost its earlier
+   *     promises
+   * @param known the voters as far as known, until peers report the membership
+   */
+  public static void join(
+      GroupStore store,
+      GroupId group,
+      GroupRanges ranges,
+      String name,
+      MemberId self,
+      Membership known) {
+    var log = new GroupLogStore(store, group);
+    boolean removalPending;
+    try (Snapshot now = store.snapshot()) {
+      removalPending = log.isBeingRemoved(now);
+    }
+    if (removalPending) {
+      remove(store, group, ranges);
+    }
+    log.create(
+        new PositionAndMembership(Position.START, new Membership(0, known.voters())),
+        batch -> {
+          log.member(batch, self);
+          log.putName(batch, name);
+        });
+  }
+
+  /** The local member's id, if it joined an existing group. */
+  public static Optional<MemberId> member(GroupStore store, GroupId group) {
+    try (Snapshot now = store.snapshot()) {
+      return new GroupLogStore(store, group).member(now);
+    }
+  }
+
+  /** Whether the store has any state of the group, even during its removal. */
+  public static boolean exists(GroupStore store, GroupId group) {
+    try (Snapshot now = store.snapshot()) {
+      return new GroupLogStore(store, group).exists(now);
+    }
+  }
+
+  /**
+   * The index of the last entry that a snapshot of the store shows as applied. It is empty while
+   * the group's ranges are being replaced or removed, and are no consistent state.
+   */
+  public static Optional<Long> applied(GroupStore store, GroupId group, Snapshot snapshot) {
+    var log = new GroupLogStore(store, group);
+    return log.isBeingRemoved(snapshot)
+        ? Optional.empty()
+        : log.applied(snapshot).map(PositionAndMembership::index);
+  }
+
+  /**
+   * Scans the group's log for the number of the newest membership, committed or not. Returns -1 if
+   * the group is absent or being removed.
+   */
+  public static int newestView(GroupStore store, GroupId group) {
+    var log = new GroupLogStore(store, group);
+    try (Snapshot now = store.snapshot()) {
+      if (!log.exists(now) || log.isBeingRemoved(now)) {
+        return -1;
+      }
+    }
+    LoadedLogState loaded = log.load(new LogSizeTracker(new LogRetentionLimits(1, 1)));
+    int installing = loaded.installing().map(at -> at.membership().view()).orElse(0);
+    int first = loaded.logSummary().lastIndex() > 0 ? 1 : 0; // the initial membership has no entry
+    return Math.max(Math.max(installing, first), loaded.logSummary().membership().view());
+  }
+
+  /** The named groups of which the store has any state. */
+  public static Map<GroupId, String> names(GroupStore store) {
+    return GroupLogStore.names(store);
+  }
+
+  /**
+   * Finishes an interrupted snapshot installation, and scans the log.
+   *
+   * @throws IllegalStateException if the group was not created in this store or is being removed
+   * @throws StoreException CORRUPT if the records are inconsistent, or any error of the store
+   */
+  public static GroupMemberStorage load(GroupStore store, GroupSettings settings) {
+    var log = new GroupLogStore(store, settings.group());
+    var staging = new SnapshotStagingArea(store, settings.group());
+    var ranges = new ResolvedKeyRanges(store, settings.ranges());
+    var sizes = new LogSizeTracker(settings.limits());
+    LoadedLogState loaded = log.load(sizes);
+    if (loaded.installing().isPresent()) {
+      SnapshotInstaller.finish(store, log, staging, ranges, loaded);
+      sizes = new LogSizeTracker(settings.limits());
+      loaded = log.load(sizes);
+    }
+    boolean staged;
+    try (Snapshot now = store.snapshot()) {
+      staged = !staging.isEmpty(now);
+    }
+    if (staged) {
+      var clear = new WriteBatch(); // drop the chunks of an abandoned transfer
+      staging.clear(clear);
+      store.commitAndWait(clear, Durability.OS);
+    }
+    return new GroupMemberStorage(store, settings, log, staging, ranges, sizes, loaded);
+  }
+
+  /**
+   * Removes a group and all data in its ranges, if it exists. The group ceases to exist with the
+   * first write, so partial state is never served, and the next call finishes an interrupted
+   * removal. The member must be closed. Works on a nearly full disk. Blocks.
+   *
+   * @param ranges the ranges with which the group was created
+   * @throws StoreException if a write fails
+   */
+  public static void remove(GroupStore store, GroupId group, GroupRanges ranges) {
+    var log = new GroupLogStore(store, group);
+    try (Snapshot now = store.snapshot()) {
+      if (!log.exists(now)) {
+        return; // the ranges may have another owner by now
+      }
+    }
+    var mark = new WriteBatch().reclaiming();
+    log.markRemoving(mark);
+    store.commitAndWait(mark, Durability.SYNC);
+    var state = new ResolvedKeyRanges(store, ranges);
+    for (int i = 0; i < state.count(); i++) {
+      var range = new WriteBatch();
+      state.delete(range, i);
+      if (range.size() > 0) {
+        store.commitAndWait(range, Durability.OS);
+      }
+    }
+    var end = new WriteBatch();
+    new SnapshotStagingArea(store, group).clear(end);
+    log.remove(end);
+    store.commitAndWait(end, Durability.SYNC);
+  }
+
+  GroupStore store() {
+    return store;
+  }
+
+  public GroupSettings settings() {
+    return settings;
+  }
+
+  GroupLogStore log() {
+    return log;
+  }
+
+  SnapshotStagingArea staging() {
+    return staging;
+  }
+
+  ResolvedKeyRanges ranges() {
+    return ranges;
+  }
+
+  LogSizeTracker sizes() {
+    return sizes;
+  }
+
+  LoadedLogState loaded() {
+    return loaded;
+  }
+}

@@ -1,0 +1,101 @@
+package io.troupe.lsm.group;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+
+import io.troupe.lsm.replicated.LogEntry;
+import io.troupe.lsm.replicated.LogEntry.Barrier;
+import io.troupe.lsm.replicated.LogEntry.Batch;
+import io.troupe.lsm.replicated.LogEntry.Members;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+
+/**
+ * The stored format of a log entry, whose key holds its index.
+ *
+ * <pre>
+ *   0           8         9
+ *   | epoch u64 | kind u8 | content |
+ * </pre>
+ *
+ * <p>The content is the proposed bytes for a batch, as in {@link GroupMetadataFormat} for a
+ * membership, and empty for a barrier.
+ */
+final class LogEntryFormat {
+
+  /** Per-entry overhead in the log, and approximately in a message. */
+  static final int OVERHEAD_BYTES = 32;
+
+  private static final int BATCH = 1;
+  private static final int BARRIER = 2;
+  private static final int MEMBERS = 3;
+  private static final byte[] EMPTY = new byte[0];
+  private static final Batch NO_CONTENT = new Batch(EMPTY);
+  private static final ValueLayout.OfLong EPOCH =
+      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+
+  private LogEntryFormat() {}
+
+  static byte[] encode(LogEntry entry) {
+    int kind;
+    byte[] content;
+    switch (entry.content()) {
+      case Batch(byte[] bytes) -> {
+        kind = BATCH;
+        content = bytes;
+      }
+      case Barrier() -> {
+        kind = BARRIER;
+        content = EMPTY;
+      }
+      case Members(var membership) -> {
+        kind = MEMBERS;
+        content = GroupMetadataFormat.membership(membership);
+      }
+    }
+    return ByteBuffer.allocate(Long.BYTES + 1 + content.length)
+        .putLong(entry.epoch())
+        .put((byte) kind)
+        .put(content)
+        .array();
+  }
+
+  static LogEntry decode(long index, byte[] value) {
+    var checkedByteReader = new CheckedByteReader("entry " + index, value);
+    long epoch = checkedByteReader.number();
+    int kind = checkedByteReader.u8();
+    LogEntry.Content content =
+        switch (kind) {
+          case BATCH -> new Batch(checkedByteReader.bytes(checkedByteReader.remaining()));
+          case BARRIER -> {
+            checkedByteReader.expectEnd();
+            yield new Barrier();
+          }
+          case MEMBERS -> new Members(GroupMetadataFormat.membership(checkedByteReader));
+          default -> throw checkedByteReader.malformed("entry of kind " + kind);
+        };
+    return new LogEntry(epoch, index, content);
+  }
+
+  /**
+   * Decodes an entry without its batch content, which is enough for an {@link
+   * io.troupe.lsm.replicated.LogSummary}.
+   */
+  static LogEntry decodeHeader(long index, MemorySegment value) {
+    boolean batch = value.byteSize() > Long.BYTES && value.get(JAVA_BYTE, Long.BYTES) == BATCH;
+    return batch
+        ? new LogEntry(value.get(EPOCH, 0), index, NO_CONTENT)
+        : decode(index, value.toArray(JAVA_BYTE));
+  }
+
+  /** About how many bytes an entry takes, in memory and in a message. */
+  static long bytes(LogEntry entry) {
+    return OVERHEAD_BYTES
+        + switch (entry.content()) {
+          case Batch(byte[] bytes) -> (long) bytes.length;
+          case Barrier() -> 0L;
+          case Members(var membership) -> (long) GroupMetadataFormat.membership(membership).length;
+        };
+  }
+}

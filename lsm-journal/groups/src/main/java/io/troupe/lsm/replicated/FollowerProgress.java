@@ -1,0 +1,69 @@
+package io.troupe.lsm.replicated;
+
+/** The master's replication state for one follower. */
+final class FollowerProgress {
+  /** The highest index known to be durable on the follower. */
+  long match;
+
+  /** The next index to send. */
+  long next;
+
+  /** The follower's commit index. */
+  long committed;
+
+  /** The time of the last send or reply. */
+  long lastActivityAt;
+
+  /** The time of the last reply. */
+  long lastReplyAt;
+
+  /** Since when the follower has had unacknowledged entries without progress. */
+  long awaitingSince;
+
+  /** Whether the follower last reported free space. */
+  boolean hasSpace = true;
+
+  /** The index after which sending started, used while the follower's position is unknown. */
+  private long start;
+
+  FollowerProgress(long after, long now) {
+    this.lastActivityAt = now;
+    this.lastReplyAt = now;
+    this.awaitingSince = now;
+    startAfter(after);
+  }
+
+  /** Restarts sending after the given index or the match index, whichever is higher. */
+  void startAfter(long index) {
+    start = Math.max(match, index);
+    next = start + 1;
+  }
+
+  /** The highest index that may be in flight. */
+  long limit(int window) {
+    return Math.max(match, start) + window;
+  }
+
+  /** Rewinds to retransmit unacknowledged entries. */
+  void rewind() {
+    startAfter(start);
+  }
+
+  /**
+   * Lowers the match index, as needed when the follower's disk was restored from a backup.
+   * Otherwise it would reject all appends forever, and be counted for entries that it lacks. If its
+   * reply was merely delayed, the next one corrects the index.
+   */
+  void lowerMatch(long index, long now) {
+    if (index < match) {
+      match = index;
+      committed = Math.min(committed, index);
+      awaitingSince = now;
+    }
+  }
+
+  void matched(long index) {
+    match = Math.max(match, index);
+    next = Math.max(next, match + 1);
+  }
+}

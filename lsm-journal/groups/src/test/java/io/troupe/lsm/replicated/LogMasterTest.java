@@ -1,0 +1,149 @@
+package io.troupe.lsm.replicated;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests a master whose followers lag behind the base of its log, have lost entries, or are dead.
+ */
+final class LogMasterTest {
+
+  private static final MemberId SELF = new MemberId("a");
+  private static final MemberId OTHER = new MemberId("b");
+  private static final long EPOCH = 3;
+  private static final long RETRY = 100;
+
+  private final ReplicatedLogState state =
+      new ReplicatedLogState(
+          SELF,
+          new LogReplicationSettings(RETRY, 64),
+          new LogSummary(Position.START, Membership.of(SELF, OTHER)),
+          EPOCH,
+          0);
+  private final LogMaster master = new LogMaster(state, EPOCH, 0);
+  private long now;
+
+  private List<LogEffect> tick() {
+    now += RETRY;
+    state.takeEffects();
+    master.onTick(now);
+    return state.takeEffects();
+  }
+
+  /** Commits three entries and trims them all. */
+  private void dropAll() {
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 1, 0, true), now);
+    persistAll();
+    master.onPropose(new LogEntry.Batch(new byte[0]), now);
+    master.onPropose(new LogEntry.Batch(new byte[0]), now);
+    persistAll();
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 3, 0, true), now);
+    assertThat(state.committed()).isEqualTo(3);
+    state.compact(3);
+    state.takeEffects();
+  }
+
+  private void persistAll() {
+    for (LogEffect effect : new ArrayList<>(state.takeEffects())) {
+      if (effect instanceof LogEffect.PersistEntries entries) {
+        state.persisted(entries.ticket());
+        master.onPersisted();
+      }
+    }
+  }
+
+  @Test
+  void followerWithOlderSnapshotIsProbed() {
+    dropAll();
+    MemberId late = new MemberId("c");
+    master.onLearner(late, true, now);
+
+    // The learner received an older snapshot from another member.
+    List<LogEffect> first = state.takeEffects();
+    master.onAppended(late, new LogMessage.Appended(EPOCH, 1, 1, true), now);
+
+    assertThat(first).isEmpty();
+    assertThat(tick())
+        .contains(new LogEffect.Ship(late, EPOCH, new Position(EPOCH, 3), 3, 3, false));
+
+    master.onMismatch(late, 1, now);
+    assertThat(state.takeEffects()).containsExactly(new LogEffect.ShipSnapshot(late, EPOCH));
+  }
+
+  @Test
+  void followerThatLostTrimmedEntriesGetsSnapshot() {
+    dropAll();
+
+    master.onMismatch(OTHER, 1, now);
+
+    assertThat(master.matchIndex(OTHER)).contains(1L);
+    assertThat(state.takeEffects()).containsExactly(new LogEffect.ShipSnapshot(OTHER, EPOCH));
+  }
+
+  @Test
+  void lostEntriesDoNotCountTowardsCommit() {
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 1, 0, true), now);
+    persistAll();
+    master.onPropose(new LogEntry.Batch(new byte[0]), now);
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 2, 1, true), now);
+
+    master.onMismatch(OTHER, 1, now);
+    persistAll();
+    assertThat(state.committed()).isEqualTo(1);
+
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 2, 1, true), now);
+    assertThat(state.committed()).isEqualTo(2);
+  }
+
+  /** The dead member was up to date too. */
+  @Test
+  void handsOverToResponsiveMember() {
+    MemberId dead = OTHER;
+    MemberId alive = new MemberId("c");
+    var three =
+        new ReplicatedLogState(
+            SELF,
+            new LogReplicationSettings(RETRY, 64),
+            new LogSummary(Position.START, Membership.of(SELF, dead, alive)),
+            EPOCH,
+            0);
+    var leading = new LogMaster(three, EPOCH, 0);
+    for (MemberId member : List.of(dead, alive)) {
+      leading.onAppended(member, new LogMessage.Appended(EPOCH, 1, 0, true), 1);
+    }
+    for (LogEffect effect : three.takeEffects()) {
+      if (effect instanceof LogEffect.PersistEntries entries) {
+        three.persisted(entries.ticket());
+        leading.onPersisted();
+      }
+    }
+    assertThat(leading.isServing()).isTrue();
+    three.takeEffects();
+
+    leading.onHandOver(1000);
+    leading.onTick(1001);
+    assertThat(three.takeEffects()).noneMatch(LogEffect.ReleaseLease.class::isInstance);
+    leading.onAppended(alive, new LogMessage.Appended(EPOCH, 1, 1, true), 1002);
+    leading.onTick(1003);
+
+    assertThat(three.takeEffects()).contains(new LogEffect.ReleaseLease(Optional.of(alive)));
+  }
+
+  @Test
+  void staysMasterIfNoMemberResponds() {
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 1, 0, true), now);
+    persistAll();
+
+    master.onHandOver(now);
+    for (int i = 0; i < 20; i++) {
+      assertThat(tick()).noneMatch(LogEffect.ReleaseLease.class::isInstance);
+    }
+
+    master.onPropose(new LogEntry.Batch(new byte[0]), now);
+    assertThat(state.takeEffects()).noneMatch(LogEffect.Rejected.class::isInstance);
+  }
+}

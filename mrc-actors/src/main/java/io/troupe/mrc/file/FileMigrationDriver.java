@@ -1,0 +1,242 @@
+package io.troupe.mrc.file;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.Noted;
+import io.troupe.actors.file.ReplicasStatus;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.MoveStatus;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.ReplicaDescription;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.placement.PlacementCandidates;
+import io.troupe.mrc.placement.PlacementPolicy;
+import io.troupe.mrc.placement.PlacementPolicy.Candidate;
+import io.troupe.sharding.DirViewCache;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Drives the migration of a file's data between OSDs. The source OSD copies the data; this class
+ * chooses the target and records the result. An OSD's notification may be stale, so its status is
+ * queried again.
+ */
+record FileMigrationDriver(
+    TruncateProtocol file, DirViewCache dirViewCache, PlacementPolicy policy) {
+  /** Handles an OSD's notification that its data has migrated. */
+  CompletionStage<Result<Noted>> moved(OsdId from) {
+    return file.describe()
+        .thenCompose(
+            found ->
+                requestMove(from, Optional.empty())
+                    .thenCompose(
+                        status ->
+                            status instanceof Result.Ok<MoveStatus>(MoveStatus m) && m.moved()
+                                ? recordLocation(xlocVersionOf(found), from, m.to().orElseThrow())
+                                : failed(
+                                    Errno.EAGAIN, "OSD " + from + " has not migrated the file")));
+  }
+
+  /** Returns the location version, which is arbitrary for a deleted file. */
+  private static int xlocVersionOf(Result<FileDescription> found) {
+    return found instanceof Result.Ok<FileDescription>(FileDescription d)
+        ? d.xlocs().map(XLocSet::version).orElse(0)
+        : 0;
+  }
+
+  private CompletionStage<Result<MoveStatus>> requestMove(OsdId osd, Optional<OsdId> to) {
+    CompletionStage<Result<MoveStatus>> answer =
+        file.peers()
+            .askReplica(osd, file.file(), r -> new ReplicaCommand.Move(to, r), file.timeout());
+    return answer
+        .exceptionally(
+            e ->
+                Result.failed(
+                    Errno.EAGAIN, "OSD " + osd + " of " + file.file() + " is unreachable"))
+        .thenApply(TruncateProtocol::busyAsRetry);
+  }
+
+  private CompletionStage<Result<Noted>> recordLocation(int view, OsdId from, OsdId to) {
+    return file.askVolume(r -> new VolumeCommand.Relocate(file.file().inode(), view, from, to, r));
+  }
+
+  /**
+   * The desired placement of a file's stripes.
+   *
+   * @param only the OSD to vacate; if empty, all that have another replica count or cannot keep the
+   *     data
+   */
+  private record PlacementGoal(int copies, Optional<OsdId> only) {
+    boolean isReached(DirectoryView view, OsdId osd) {
+      return only.isPresent()
+          ? !only.get().equals(osd)
+          : PlacementCandidates.satisfies(view, osd, copies);
+    }
+  }
+
+  /** Migrates the next stripe that has another replica count or cannot stay where it is. */
+  CompletionStage<Result<ReplicasStatus>> migrateTo(int copies) {
+    return migrateTo(new PlacementGoal(copies, Optional.empty()));
+  }
+
+  /** Migrates the file's data off an unreplicated OSD. */
+  CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId osd) {
+    return migrateTo(new PlacementGoal(1, Optional.of(osd)));
+  }
+
+  private CompletionStage<Result<ReplicasStatus>> migrateTo(PlacementGoal goal) {
+    if (dirViewCache.view().protocol() < Protocol.MOVES) {
+      return failed(
+          Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe");
+    }
+    return file.describe()
+        .thenCompose(
+            found ->
+                switch (found) {
+                  case Result.Failed<FileDescription> f -> done(f.as());
+                  case Result.Ok<FileDescription>(FileDescription d) when d.xlocs().isEmpty() ->
+                      failed(Errno.EINVAL, "only regular files have content");
+                  case Result.Ok<FileDescription>(FileDescription d) ->
+                      migrateTo(goal, d.xlocs().get(), d.attributes().sizeBytes());
+                });
+  }
+
+  private static <T> CompletionStage<T> done(T result) {
+    return CompletableFuture.completedFuture(result);
+  }
+
+  private static <T> CompletionStage<Result<T>> failed(Errno errno, String detail) {
+    return done(Result.failed(errno, detail));
+  }
+
+  private CompletionStage<Result<ReplicasStatus>> migrateTo(
+      PlacementGoal goal, XLocSet xlocs, long sizeBytes) {
+    DirectoryView view = dirViewCache.view();
+    List<OsdId> osds = xlocs.first().osds();
+    if (osds.stream().anyMatch(o -> o.isSet() && view.set(o.set()).isEmpty())) {
+      return failed(Errno.EAGAIN, "this MRC does not know the file's replica set yet");
+    }
+    List<OsdId> left = osds.stream().filter(o -> !goal.isReached(view, o)).toList();
+    int placed = osds.size() - left.size();
+    if (left.isEmpty()) {
+      return done(Result.ok(new ReplicasStatus(osds.size(), placed, 0)));
+    }
+    int copies = goal.copies();
+    OsdId from = left.getFirst();
+    return requestMove(from, Optional.empty())
+        .thenCompose(
+            status ->
+                isStartedOrFailed(status)
+                    ? done(status)
+                    : requiredBytes(from, xlocs.first(), copies, sizeBytes)
+                        .thenCompose(
+                            requiredBytes ->
+                                begin(from, xlocs.first(), copies, requiredBytes, Map.of())))
+        .thenCompose(
+            status ->
+                switch (status) {
+                  case Result.Failed<MoveStatus> f -> done(f.as());
+                  case Result.Ok<MoveStatus>(MoveStatus m) when m.moved() ->
+                      recordLocation(xlocs.version(), from, m.to().orElseThrow())
+                          .thenCompose(noted -> next(goal, noted))
+                          .thenApply(next -> next.map(s -> s.withCopied(m.copiedBytes())));
+                  case Result.Ok<MoveStatus>(MoveStatus m) ->
+                      done(Result.ok(new ReplicasStatus(osds.size(), placed, m.copiedBytes())));
+                });
+  }
+
+  /** Whether a migration has started, or the last one failed, which the requester must learn. */
+  private static boolean isStartedOrFailed(Result<MoveStatus> status) {
+    return !(status instanceof Result.Ok<MoveStatus>(MoveStatus m)) || m.to().isPresent();
+  }
+
+  private CompletionStage<Result<ReplicasStatus>> next(PlacementGoal goal, Result<Noted> noted) {
+    return noted instanceof Result.Failed<Noted> f ? done(f.as()) : migrateTo(goal);
+  }
+
+  /** Returns an upper bound of the space needed, or the exact amount if no OSD has that much. */
+  private CompletionStage<Long> requiredBytes(
+      OsdId from, ReplicaLocation now, int copies, long sizeBytes) {
+    long upperBound = sizeBytes / now.osds().size() + now.striping().objectSizeBytes();
+    if (PlacementCandidates.of(dirViewCache.view(), copies).stream()
+        .anyMatch(c -> c.freeBytes() > upperBound)) {
+      return done(upperBound);
+    }
+    CompletionStage<Result<ReplicaDescription>> described =
+        file.peers().askReplica(from, file.file(), ReplicaCommand.Describe::new, file.timeout());
+    return described
+        .thenApply(
+            r ->
+                r instanceof Result.Ok<ReplicaDescription>(var d) ? d.allocatedBytes() : upperBound)
+        .exceptionally(e -> upperBound);
+  }
+
+  /**
+   * Starts a migration to an OSD that has neither data of the file nor a redirect from an earlier
+   * migration.
+   *
+   * @param requiredBytes the free space that the target needs
+   * @param refused candidates that were found unsuitable or did not reply
+   */
+  private CompletionStage<Result<MoveStatus>> begin(
+      OsdId from,
+      ReplicaLocation now,
+      int copies,
+      long requiredBytes,
+      Map<OsdId, Result<MoveStatus>> refused) {
+    List<Candidate> all =
+        PlacementCandidates.of(dirViewCache.view(), copies).stream()
+            .filter(c -> !now.osds().contains(c.osd()))
+            .toList();
+    if (all.isEmpty()) {
+      return failed(Errno.EAGAIN, "no other OSD is available for the file");
+    }
+    List<Candidate> others =
+        all.stream()
+            .filter(c -> c.freeBytes() > requiredBytes && !refused.containsKey(c.osd()))
+            .toList();
+    if (others.isEmpty() && refused.isEmpty()) {
+      return failed(
+          Errno.ENOSPC, "no other OSD has %d MiB free for the file".formatted(requiredBytes >> 20));
+    }
+    if (others.isEmpty() && !refused.isEmpty()) {
+      return refused.values().stream()
+          .filter(r -> r instanceof Result.Failed<MoveStatus>)
+          .findFirst()
+          .map(FileMigrationDriver::done)
+          .orElseGet(
+              () ->
+                  failed(
+                      Errno.EBUSY,
+                      "clients still have the file open on every OSD that it could migrate"
+                          + " to"));
+    }
+    StripingPolicy one = new StripingPolicy(now.striping().objectSizeBytes(), 1);
+    return switch (policy.place(one, others, file.file().inode())) {
+      case Result.Failed<XLocSet> f -> done(f.as());
+      case Result.Ok<XLocSet>(XLocSet x) -> {
+        OsdId to = x.first().osds().getFirst();
+        yield requestMove(to, Optional.empty())
+            .thenCompose(
+                status -> {
+                  if (status instanceof Result.Ok<MoveStatus>(MoveStatus m) && m.to().isEmpty()) {
+                    return requestMove(from, Optional.of(to));
+                  }
+                  Map<OsdId, Result<MoveStatus>> more = new HashMap<>(refused);
+                  more.put(to, status);
+                  return begin(from, now, copies, requiredBytes, more);
+                });
+      }
+    };
+  }
+}

@@ -1,0 +1,231 @@
+package io.troupe.mrc.file;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.sharding.Entities;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * The steps of a truncate, each idempotent. All OSDs are probed; the Volume commits the new epoch
+ * and size with a pending marker; the OSDs truncate; the Volume clears the marker. While an OSD is
+ * unreachable, busy or changing master, waiting clients get EAGAIN and retry.
+ */
+record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
+  /** No replica has an older epoch, so a truncate with this one is a no-op. */
+  private static final int NO_EPOCH = 0;
+
+  /** Divides the timeout: two steps wait for OSDs, and the reply must come within the total. */
+  private static final int STEPS = 3;
+
+  /** The Volume on this node and the Replicas. A stage fails when no answer comes in time. */
+  interface Peers {
+    <R> CompletionStage<R> askVolume(
+        PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit);
+
+    <R> CompletionStage<R> askReplica(
+        OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit);
+  }
+
+  private record ShardedPeers(Entities entities) implements Peers {
+    @Override
+    public <R> CompletionStage<R> askVolume(
+        PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit) {
+      return entities.askHere(partition, command, limit);
+    }
+
+    @Override
+    public <R> CompletionStage<R> askReplica(
+        OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
+      return entities.ask(osd, file, command, limit);
+    }
+  }
+
+  TruncateProtocol(FileId file, Entities entities, Duration timeout) {
+    this(file, new ShardedPeers(entities), timeout);
+  }
+
+  /**
+   * Runs a truncate. It has succeeded once the size is committed, even if an OSD cannot truncate
+   * yet. The client must learn that before it times out, also for an earlier attempt whose reply
+   * was lost, perhaps through an OSD failure.
+   */
+  CompletionStage<Result<FileDescription>> begin(FileCommand.Truncate t) {
+    long holder = t.attempt().holder(); // an exclusive writer keeps its delegation
+    return this.<FileDescription>askVolume(
+            r ->
+                holder == 0
+                    ? new VolumeCommand.Describe(file.inode(), r)
+                    : new VolumeCommand.Held(holder, new VolumeCommand.Describe(file.inode(), r)))
+        .thenCompose(this::ifAllOsdsReply)
+        .thenCompose(
+            found ->
+                found instanceof Result.Ok<FileDescription>
+                    ? commitTruncate(t, false)
+                    : t.attempt().again()
+                        ? commitTruncate(t, true)
+                            .thenApply(committed -> isUnknown(committed) ? found : committed)
+                        : CompletableFuture.completedFuture(found))
+        .thenCompose(this::tryFinish);
+  }
+
+  private static boolean isUnknown(Result<FileDescription> committed) {
+    return committed instanceof Result.Failed<FileDescription> f && f.errno() == Errno.EAGAIN;
+  }
+
+  private CompletionStage<Result<FileDescription>> ifAllOsdsReply(Result<FileDescription> found) {
+    if (!(found instanceof Result.Ok<FileDescription>(FileDescription d))) {
+      return CompletableFuture.completedFuture(found);
+    }
+    return (d.pendingCut().isPresent() ? completePending(d, d.pendingCut().get()) : probe(d))
+        .thenApply(
+            failure -> failure.<Result<FileDescription>>map(Result.Failed::as).orElse(found));
+  }
+
+  private CompletionStage<Optional<Result.Failed<Done>>> probe(FileDescription d) {
+    return truncateOsds(d, new PendingCut(NO_EPOCH, 0));
+  }
+
+  /**
+   * Repeats a pending truncate and clears it, before a new one inherits its size. The marker may be
+   * stale: an MRC crash can lose its removal, after clients have written and synced beyond that
+   * size. Only a truncate that an OSD refuses is known to be unfinished, and stays pending.
+   */
+  private CompletionStage<Optional<Result.Failed<Done>>> completePending(
+      FileDescription d, PendingCut cut) {
+    return truncateOsds(d, cut)
+        .thenCompose(
+            failure -> {
+              if (failure.isEmpty()) {
+                return end(cut)
+                    .thenApply(
+                        ended ->
+                            ended instanceof Result.Failed<Attributes> f
+                                ? Optional.of(f.<Done>as())
+                                : Optional.empty());
+              }
+              return failure.get().errno() == Errno.EAGAIN
+                  ? CompletableFuture.completedFuture(failure)
+                  : probe(d);
+            });
+  }
+
+  private CompletionStage<Result<Attributes>> end(PendingCut cut) {
+    return askVolume(r -> new VolumeCommand.EndTruncate(file.inode(), cut.truncateEpoch(), r));
+  }
+
+  private CompletionStage<Result<FileDescription>> commitTruncate(
+      FileCommand.Truncate t, boolean repeats) {
+    return askVolume(
+        r ->
+            new VolumeCommand.Once(
+                t.attempt(),
+                new VolumeCommand.BeginTruncate(
+                    file.inode(), t.sizeBytes(), t.session(), t.writtenBytes(), r, repeats)));
+  }
+
+  CompletionStage<Result<FileDescription>> describe() {
+    return askVolume(r -> new VolumeCommand.Describe(file.inode(), r));
+  }
+
+  /** Completes any pending truncate, and then describes the file. */
+  CompletionStage<Result<FileDescription>> finish() {
+    return describe().thenCompose(this::finishIfPending);
+  }
+
+  /** Like {@link #finish()}, but with no client waiting: a failed truncate just stays pending. */
+  CompletionStage<Result<FileDescription>> finishInBackground() {
+    return describe().thenCompose(this::tryFinish);
+  }
+
+  private CompletionStage<Result<FileDescription>> tryFinish(Result<FileDescription> described) {
+    return finishIfPending(described)
+        .thenApply(cut -> cut instanceof Result.Ok<FileDescription> ? cut : described);
+  }
+
+  private CompletionStage<Result<FileDescription>> finishIfPending(
+      Result<FileDescription> described) {
+    if (described instanceof Result.Ok<FileDescription>(FileDescription d)
+        && d.pendingCut().isPresent()) {
+      PendingCut cut = d.pendingCut().get();
+      return truncateOsds(d, cut).thenApply(outcome -> finish(d, cut, outcome));
+    }
+    return CompletableFuture.completedFuture(described);
+  }
+
+  /** Sends the truncate to all OSDs, and returns the first failure. */
+  private CompletionStage<Optional<Result.Failed<Done>>> truncateOsds(
+      FileDescription d, PendingCut cut) {
+    List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
+    for (ReplicaLocation replica : d.xlocs().map(XLocSet::replicas).orElse(List.of())) {
+      for (OsdId osd : replica.osds()) {
+        CompletionStage<Result<Done>> answer =
+            peers.askReplica(
+                osd,
+                file,
+                (ActorRef<Result<Done>> r) ->
+                    new ReplicaCommand.Truncate(cut.truncateEpoch(), cut.sizeBytes(), replica, r),
+                timeout.dividedBy(STEPS));
+        answers.add(
+            answer
+                .exceptionally(
+                    e ->
+                        Result.failed(
+                            Errno.EAGAIN, "OSD " + osd + " of " + file + " is unreachable"))
+                .thenApply(TruncateProtocol::busyAsRetry)
+                .toCompletableFuture());
+      }
+    }
+    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            all -> {
+              for (CompletableFuture<Result<Done>> a : answers) {
+                if (a.join() instanceof Result.Failed<Done> f) {
+                  return Optional.of(f);
+                }
+              }
+              return Optional.empty();
+            });
+  }
+
+  /** Maps EBUSY to EAGAIN: an OSD that is busy or no longer serves the data has done nothing. */
+  static <T> Result<T> busyAsRetry(Result<T> answer) {
+    return answer instanceof Result.Failed<T>(Errno errno, String detail) && errno == Errno.EBUSY
+        ? Result.failed(Errno.EAGAIN, detail)
+        : answer;
+  }
+
+  /** Clears the pending marker without waiting, since repeating the truncate is harmless. */
+  private Result<FileDescription> finish(
+      FileDescription d, PendingCut cut, Optional<Result.Failed<Done>> failure) {
+    if (failure.isPresent()) {
+      return failure.get().as();
+    }
+    var unused = end(cut);
+    return Result.ok(new FileDescription(d.attributes(), d.xlocs(), Optional.empty()));
+  }
+
+  <T> CompletionStage<Result<T>> askVolume(Function<ActorRef<Result<T>>, VolumeCommand> command) {
+    CompletionStage<Result<T>> answer = peers.askVolume(file.partition(), command, timeout);
+    return answer.exceptionally(
+        e -> Result.failed(Errno.EIO, "the volume of " + file + " did not answer"));
+  }
+}

@@ -1,0 +1,15 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.across.TransactionId;
+
+/** The result of trying to record a transaction's commit decision. */
+public sealed interface CommitDecisionResult {
+  /** The transaction is committed with this reply. */
+  record Committed(ReplyCacheEntry.Value answer) implements CommitDecisionResult {}
+
+  /** The transaction is not committed: another attempt has applied the change, with this reply. */
+  record AlreadyApplied(ReplyCacheEntry.Value answer) implements CommitDecisionResult {}
+
+  /** Another transaction has to end first. */
+  record Blocked(TransactionId by) implements CommitDecisionResult {}
+}

@@ -1,0 +1,49 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Acl;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.AttributeUpdateRules;
+
+/** Applies chmod, chown and utimens to an inode. */
+record SetAttributesOperation(PartitionTableWriter tree, FileTime now) {
+  /** The same limit as for volumes. */
+  private static final int MAX_REPLICAS = 7;
+
+  Result<Attributes> setAttributes(long inode, AttributeChange change) {
+    Result<InodeRecord> found = NamespaceReader.existing(tree, inode);
+    if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
+      return NamespaceReader.failure(found);
+    }
+    Attributes a = r.attributes();
+    if (change.newFileReplicas() != 0
+        && !(a.isDirectory() && isValidReplicaCount(change.newFileReplicas()))) {
+      return Result.failed(
+          Errno.EINVAL,
+          "inode %d: cannot set %d replicas for new files (1 to 7, directories only)"
+              .formatted(inode, change.newFileReplicas()));
+    }
+    Attributes next = AttributeUpdateRules.afterSetAttributes(a, change, now);
+    if (change.mode().isPresent()) {
+      tree.xattr(inode, Acl.ACCESS)
+          .flatMap(Acl::decode)
+          .ifPresent(acl -> tree.putXattr(inode, Acl.ACCESS, acl.withMode(next.mode()).encode()));
+    }
+    InodeRecord changed = r.with(next);
+    tree.put(
+        change.newFileReplicas() == 0
+            ? changed
+            : changed.withNewFileReplicas(change.newFileReplicas()));
+    if (change.ctime().isEmpty()) { // otherwise the file was only read
+      tree.footprint().attributesChanged(inode);
+    }
+    return Result.ok(next);
+  }
+
+  private static boolean isValidReplicaCount(int replicas) {
+    return replicas >= 1 && replicas <= MAX_REPLICAS;
+  }
+}

@@ -1,0 +1,258 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.across.Share;
+import io.troupe.actors.across.TransactionId;
+import io.troupe.actors.across.Vote;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.FileType;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.volume.DirectoryCookies;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Function;
+
+/**
+ * Writes a partition's records for two-phase commit. A prepare stores the operations and locks the
+ * affected names and inodes. Conflicting changes are refused until the transaction ends, so the
+ * preconditions still hold at commit.
+ */
+record TwoPhaseCommitRecords(
+    PartitionTableWriter tables, FileTime now, UnlinkOperations unlinkOperations) {
+  /**
+   * Validates, locks and records a transaction's operations.
+   *
+   * @param ticket a new random number for each request
+   */
+  Result<Vote> prepare(TransactionId id, List<Share> operations, long ticket) {
+    Optional<PrepareRecord> there = tables.prepareRecord(id);
+    if (there.isPresent()) {
+      return Result.ok(new Vote.Ready(there.get().ticket(), there.get().createdInode()));
+    }
+    if (!tables.isLive()) {
+      return Result.failed(Errno.ENOENT, "no partition " + tables.partition);
+    }
+    Result<Vote> vote = validate(id, operations);
+    if (!(vote instanceof Result.Ok<Vote>(Vote.Ready ready))) {
+      return vote;
+    }
+    long made = 0;
+    for (Share share : operations) {
+      if (share instanceof Share.Make m) {
+        made = createDirectory(m);
+      }
+      tables.lock(share, id);
+    }
+    tables.put(id, new PrepareRecord(ticket, made, operations));
+    return Result.ok(new Vote.Ready(ticket, made));
+  }
+
+  /** Commits or aborts a prepared transaction. */
+  Result<Done> conclude(TransactionId id, long ticket, boolean commit) {
+    Optional<PrepareRecord> intent = tables.prepareRecord(id);
+    if (intent.isEmpty() || (commit && intent.get().ticket() != ticket)) {
+      // Already completed. A different ticket belongs to a delayed prepare request.
+      return NamespaceReader.done();
+    }
+    for (Share share : intent.get().operations()) {
+      tables.unlock(share);
+      if (commit) {
+        apply(share);
+      } else if (share instanceof Share.Make) {
+        tables.inode(intent.get().createdInode()).ifPresent(unlinkOperations::removeInode);
+      }
+    }
+    tables.removePrepareRecord(id);
+    return NamespaceReader.done();
+  }
+
+  /** The commit point: applies the coordinator's operations and records the decision. */
+  Result<CommitDecisionResult> decide(
+      TransactionId id,
+      List<Share> operations,
+      CommitDecision decision,
+      ReplyCacheEntry.Value answer) {
+    return switch (validate(id, operations)) {
+      case Result.Failed<Vote> f -> f.as();
+      case Result.Ok<Vote>(Vote.Held held) ->
+          Result.ok(new CommitDecisionResult.Blocked(held.by()));
+      case Result.Ok<Vote>(Vote.Ready ready) -> {
+        operations.forEach(this::apply);
+        tables.put(id, decision);
+        yield Result.ok(new CommitDecisionResult.Committed(answer));
+      }
+    };
+  }
+
+  /** Checks the operations' preconditions without changing anything. */
+  Result<Vote> confirm(TransactionId id, List<Share> operations) {
+    return validate(id, operations);
+  }
+
+  /** Deletes a decision that all participants have applied. */
+  Result<Done> deleteDecision(TransactionId id) {
+    tables.removeDecision(id);
+    return NamespaceReader.done();
+  }
+
+  // ---- validation
+
+  private Result<Vote> validate(TransactionId id, List<Share> operations) {
+    for (Share share : operations) {
+      Optional<TransactionId> other = tables.conflictingTransaction(share, id);
+      if (other.isPresent()) {
+        return Result.ok(new Vote.Held(other.get()));
+      }
+    }
+    for (Share share : operations) {
+      Optional<Errno> flaw = check(share);
+      if (flaw.isPresent()) {
+        return Result.failed(flaw.get(), share + " of " + id);
+      }
+    }
+    return Result.ok(new Vote.Ready(0, 0));
+  }
+
+  private Optional<Errno> check(Share share) {
+    return switch (share) {
+      case Share.Entry e -> check(e);
+      case Share.Make m ->
+          tables
+              .accounts()
+              .checkQuota(Account.of(m.uid(), m.gid(), m.trees()), Amount.ONE_FILE)
+              .map(Result.Failed::errno);
+      case Share.Link l ->
+          tables
+              .inode(l.inode())
+              .map(
+                  r ->
+                      CreateOperations.checkLinkable(tables, r)
+                          .or(() -> checkSubtreeBoundary(l, r)))
+              .orElse(Optional.of(Errno.ENOENT));
+      case Share.Unlink u ->
+          checkInode(u.inode(), r -> r.isDirectory() ? Optional.of(Errno.EISDIR) : NONE);
+      case Share.RemoveDirectory d ->
+          checkInode(
+              d.inode(),
+              r ->
+                  !r.isDirectory()
+                      ? Optional.of(Errno.ENOTDIR)
+                      : tables.isEmpty(d.inode()) ? NONE : Optional.of(Errno.ENOTEMPTY));
+      case Share.Move m -> checkInode(m.inode(), r -> NONE);
+    };
+  }
+
+  private Optional<Errno> checkSubtreeBoundary(Share.Link link, InodeRecord file) {
+    return link.trees()
+        .filter(trees -> !tables.boundaryLinks().mayLink(file.attributes(), trees))
+        .map(trees -> Errno.EXDEV);
+  }
+
+  private static final Optional<Errno> NONE = Optional.empty();
+
+  /** Checks an inode. If it has vanished since planning, ESTALE triggers replanning. */
+  private Optional<Errno> checkInode(long inode, Function<InodeRecord, Optional<Errno>> check) {
+    return tables.inode(inode).map(check).orElse(Optional.of(Errno.ESTALE));
+  }
+
+  private Optional<Errno> check(Share.Entry e) {
+    Optional<InodeRecord> directory = tables.inode(e.directory());
+    if (directory.isEmpty()) {
+      return Optional.of(Errno.ENOENT);
+    }
+    if (!directory.get().isDirectory()) {
+      return Optional.of(Errno.ENOTDIR);
+    }
+    if (tables.dentry(e.directory(), e.name()).map(Dentry::inode).orElse(0L) != e.from()) {
+      return Optional.of(Errno.ESTALE);
+    }
+    if (e.from() == 0 && !tables.isLive()) {
+      return Optional.of(Errno.ENOENT);
+    }
+    return e.from() == 0 && e.to() != 0 && isHashBucketFull(e) ? Optional.of(Errno.ENOSPC) : NONE;
+  }
+
+  /** Whether the name's hash bucket is full, counting the slots reserved for prepared entries. */
+  private boolean isHashBucketFull(Share.Entry e) {
+    long first = DirectoryCookies.first(e.name());
+    int prepared = tables.preparedInBucket(e.directory(), first);
+    return prepared > DirectoryCookies.MAX_ORDINAL / 2
+        || tables.bucketSize(e.directory(), first) + prepared > DirectoryCookies.MAX_ORDINAL;
+  }
+
+  // ---- application
+
+  private long createDirectory(Share.Make m) {
+    PartitionHeader head = tables.head().orElseThrow();
+    long inode = tables.inodeOf(head.nextSerial());
+    int mode = FileType.DIRECTORY.bits() | (m.mode() & FileType.PERMISSION_MASK);
+    tables.put(
+        new InodeRecord(
+            new Attributes(
+                inode,
+                mode,
+                2,
+                m.uid(),
+                m.gid(),
+                0,
+                0,
+                0,
+                now,
+                now,
+                now,
+                Optional.of(now),
+                m.trees()),
+            m.parent(),
+            OptionalLong.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            m.newFileReplicas()));
+    tables.put(head.serialTaken().plusUsage(1, 0));
+    return inode;
+  }
+
+  private void apply(Share share) {
+    switch (share) {
+      case Share.Entry e -> apply(e);
+      case Share.Make m -> {} // The prepare has created the directory.
+      case Share.Link l ->
+          tables
+              .inode(l.inode())
+              .ifPresent(
+                  r ->
+                      CreateOperations.addLink(
+                          tables, r, l.directory(), l.trees().orElse(r.attributes().trees()), now));
+      case Share.Unlink u ->
+          tables
+              .inode(u.inode())
+              .ifPresent(r -> unlinkOperations.dropLink(r, u.directory(), u.trees()));
+      case Share.RemoveDirectory d ->
+          tables.inode(d.inode()).ifPresent(unlinkOperations::removeInode);
+      case Share.Move m ->
+          tables
+              .inode(m.inode())
+              .map(r -> r.linked(0, now))
+              .ifPresent(r -> tables.put(tables.moved(r, m.from(), m.parent())));
+    }
+  }
+
+  private void apply(Share.Entry e) {
+    Optional<Dentry> there = tables.dentry(e.directory(), e.name());
+    if (there.isEmpty()) {
+      boolean entered = tables.addEntry(e.directory(), e.name(), e.to());
+      if (!entered) {
+        throw new IllegalStateException("no hash slot for " + e + ", which was prepared");
+      }
+    } else if (e.to() == 0) {
+      tables.remove(e.directory(), there.get());
+    } else {
+      tables.retargetEntry(e.directory(), there.get(), e.to());
+    }
+    tables.inode(e.directory()).ifPresent(d -> tables.put(d.touched(e.subdirectories(), now)));
+  }
+}

@@ -1,0 +1,212 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.XLocSet;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongPredicate;
+
+/**
+ * Implements unlink and rmdir. An inode is deleted with its last link, but a regular file that may
+ * be open remains as an orphan until its last close.
+ */
+final class UnlinkOperations {
+  private final PartitionTableWriter tables;
+  private final FileTime now;
+  private final LongPredicate mayBeOpen;
+  private final List<Long> unlinked;
+  private final List<PartitionTableReader.DeletedFile> discarded;
+
+  /**
+   * Creates the operations for one batch.
+   *
+   * @param mayBeOpen whether a file may be open, apart from the opens that its entity counts
+   */
+  UnlinkOperations(PartitionTableWriter tables, FileTime now, LongPredicate mayBeOpen) {
+    this(tables, now, mayBeOpen, new ArrayList<>(), new ArrayList<>());
+  }
+
+  private UnlinkOperations(
+      PartitionTableWriter tables,
+      FileTime now,
+      LongPredicate mayBeOpen,
+      List<Long> unlinked,
+      List<PartitionTableReader.DeletedFile> discarded) {
+    this.tables = tables;
+    this.now = now;
+    this.mayBeOpen = mayBeOpen;
+    this.unlinked = unlinked;
+    this.discarded = discarded;
+  }
+
+  /** Returns an instance with another timestamp that shares this one's results. */
+  UnlinkOperations at(FileTime moment) {
+    return new UnlinkOperations(tables, moment, mayBeOpen, unlinked, discarded);
+  }
+
+  /** Regular files that lost their last name so far and may be open. */
+  List<Long> unlinked() {
+    return List.copyOf(unlinked);
+  }
+
+  /** Returns the files whose objects have been queued for deletion so far. */
+  List<PartitionTableReader.DeletedFile> discarded() {
+    return List.copyOf(discarded);
+  }
+
+  Result<Done> unlink(long parent, Name name) {
+    Result<ResolvedEntry> found = find(parent, name, Errno.EISDIR);
+    if (!(found instanceof Result.Ok<ResolvedEntry>(ResolvedEntry f))) {
+      return NamespaceReader.failure(found);
+    }
+    if (f.inode().isDirectory()) {
+      return Result.failed(Errno.EISDIR);
+    }
+    tables.remove(parent, f.entry());
+    tables.put(f.directory().touched(0, now));
+    dropLink(f.inode(), parent, f.directory().attributes().trees());
+    return NamespaceReader.done();
+  }
+
+  Result<Done> removeDirectory(long parent, Name name) {
+    Errno dotsError = name.length() == 1 ? Errno.EINVAL : Errno.ENOTEMPTY;
+    Result<ResolvedEntry> found = find(parent, name, dotsError);
+    if (!(found instanceof Result.Ok<ResolvedEntry>(ResolvedEntry f))) {
+      return NamespaceReader.failure(found);
+    }
+    long inode = f.inode().attributes().inode();
+    if (!f.inode().isDirectory()) {
+      return Result.failed(Errno.ENOTDIR);
+    }
+    boolean settled = tables.hasUnlockedEntry(inode);
+    if (!settled && tables.hasTransactionLockWithin(inode)) {
+      return NamespaceReader.lockedByTransaction("directory " + inode);
+    }
+    if (settled || !tables.isEmpty(inode)) {
+      return Result.failed(Errno.ENOTEMPTY);
+    }
+    tables.remove(parent, f.entry());
+    tables.put(f.directory().touched(-1, now));
+    removeInode(f.inode());
+    return NamespaceReader.done();
+  }
+
+  /** A directory entry with its parent and its inode. */
+  record ResolvedEntry(InodeRecord directory, Dentry entry, InodeRecord inode) {}
+
+  /**
+   * Resolves the entry to remove or move.
+   *
+   * @param dotsError the error for "." and "..", which have no records
+   */
+  Result<ResolvedEntry> find(long parent, Name name, Errno dotsError) {
+    Result<InodeRecord> directory = NamespaceReader.directory(tables, parent);
+    if (!(directory instanceof Result.Ok<InodeRecord>(InodeRecord d))) {
+      return NamespaceReader.failure(directory);
+    }
+    if (name.length() > Name.MAX_BYTES) {
+      return Result.failed(Errno.ENAMETOOLONG);
+    }
+    if (name.isDots()) {
+      return Result.failed(dotsError);
+    }
+    if (tables.hasTransactionLock(parent, name)) {
+      return NamespaceReader.lockedByTransaction(name + " in directory " + parent);
+    }
+    Optional<Dentry> entry = tables.dentry(parent, name);
+    if (entry.isEmpty()) {
+      return Result.failed(Errno.ENOENT);
+    }
+    if (tables.hasTransactionLock(entry.get().inode())) {
+      return NamespaceReader.lockedByTransaction("inode " + entry.get().inode());
+    }
+    return NamespaceReader.existing(tables, entry.get().inode())
+        .map(r -> new ResolvedEntry(d, entry.get(), r));
+  }
+
+  /**
+   * Removes a link of a non-directory, and the inode with its last link.
+   *
+   * @param directory the directory of the removed entry; 0 if unknown
+   * @param trees the subtrees of that directory
+   */
+  void dropLink(InodeRecord r, long directory, List<Long> trees) {
+    tables.linksChanged(r);
+    InodeRecord less = r.linked(-1, now);
+    long inode = r.attributes().inode();
+    if (less.attributes().nlink() > 0) {
+      InodeRecord left = directory == 0 ? less.inDirectory(0) : less.renamed(directory, 0);
+      tables.put(tables.boundaryLinks().changed(left, trees, -1));
+    } else if (r.attributes().isRegular()) {
+      int flags = tables.flags(inode);
+      if (r.pendingTruncate().isPresent()
+          || mayBeOpen.test(inode)
+          || (flags & FileUsageFlags.ENTITY_COUNTS_OPENS) != 0) {
+        // The File entity decides when to delete it. Until then the gate needs its last directory.
+        tables.put(r.parent() == 0 && tables.recordsParents() ? less.inDirectory(directory) : less);
+        tables.markOrphan(inode);
+        unlinked.add(inode);
+      } else {
+        clearFlags(inode, flags);
+        discard(less);
+      }
+    } else {
+      removeInode(less);
+    }
+  }
+
+  void removeInode(InodeRecord r) {
+    tables.removeInode(r.attributes().inode());
+    long bytes = r.attributes().isRegular() ? r.attributes().sizeBytes() : 0;
+    tables.put(tables.head().orElseThrow().plusUsage(-1, -bytes));
+  }
+
+  Result<Done> releaseOrphan(long inode) {
+    Optional<InodeRecord> r = tables.inode(inode);
+    if (tables.hasTransactionLock(inode)) {
+      return NamespaceReader.lockedByTransaction("inode " + inode); // it may be about to get a name
+    }
+    if (r.isPresent() && tables.isOrphan(inode)) {
+      tables.unmarkOrphan(inode);
+      clearFlags(inode, tables.flags(inode));
+      discard(r.get());
+    }
+    return NamespaceReader.done();
+  }
+
+  private void clearFlags(long inode, int flags) {
+    if (flags != 0) {
+      tables.setFlags(inode, 0);
+    }
+  }
+
+  /** Deletes an unreachable regular file, and queues its objects for deletion. */
+  private void discard(InodeRecord r) {
+    long inode = r.attributes().inode();
+    r.xlocs().ifPresent(x -> discardData(inode, x));
+    removeInode(r);
+  }
+
+  void discardData(long inode, XLocSet xlocs) {
+    tables.addGarbage(inode, xlocs);
+    discarded.add(new PartitionTableReader.DeletedFile(inode, xlocs));
+  }
+
+  /** Records that the File entity may count opens from now on. */
+  void markEntityCountsOpens(long inode) {
+    if (tables.inode(inode).isPresent() && !tables.entityCountsOpens(inode)) {
+      tables.setFlags(inode, tables.flags(inode) | FileUsageFlags.ENTITY_COUNTS_OPENS);
+    }
+  }
+
+  void markLocked(long inode, boolean locked) {
+    if (tables.inode(inode).isPresent() && tables.isLocked(inode) != locked) {
+      tables.setFlags(inode, tables.flags(inode) ^ FileUsageFlags.LOCKED);
+    }
+  }
+}

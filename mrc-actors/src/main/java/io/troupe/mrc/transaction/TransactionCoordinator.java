@@ -1,0 +1,199 @@
+package io.troupe.mrc.transaction;
+
+import io.troupe.actors.across.TransactionId;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.OperationId;
+import io.troupe.mrc.namespace.CommitDecision;
+import io.troupe.mrc.namespace.ReplyCacheEntry;
+import io.troupe.mrc.placement.DirectoryPlacement;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Coordinates the cross-partition transactions that this partition's clients request, and reports
+ * their outcomes to the participants.
+ */
+public final class TransactionCoordinator {
+  /** Each transaction takes a few hundred bytes here, and records at its participants. */
+  private static final int MAX_IN_PROGRESS = 10_000;
+
+  /** Decisions resumed at a time. The rest follow when these have completed. */
+  private static final int MAX_RESUMED = 1_000;
+
+  /** The delay before a commit message is resent; doubled each time. */
+  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
+
+  /** A prepared participant polls for the outcome at the same interval. */
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
+
+  private final TransactionContext local;
+  private final TransactionPeers peers;
+  private final TransactionPlanner planner;
+  private final Map<TransactionId, TwoPhaseCommitAttempt> undecided = new HashMap<>();
+  private final Set<TransactionId> concluding = new HashSet<>();
+  private final Map<OperationId, CrossPartitionTransaction> operations = new HashMap<>();
+  private int inProgress;
+
+  public TransactionCoordinator(
+      TransactionContext local, TransactionPeers peers, DirectoryPlacement directories) {
+    this.local = local;
+    this.peers = peers;
+    this.planner = new TransactionPlanner(local, peers, directories);
+  }
+
+  /** Whether a transaction is running for this client operation. */
+  public boolean isInProgress(OperationId operation) {
+    return operations.containsKey(operation);
+  }
+
+  /**
+   * Attaches a retry to the running transaction of the same operation. Executed separately, the
+   * retry could report a failure to the client before the earlier attempt commits.
+   *
+   * @return whether such a transaction is running
+   */
+  public boolean join(Attempt attempt, Consumer<Result<ReplyCacheEntry.Value>> answer) {
+    CrossPartitionTransaction earlier = operations.get(attempt.operation());
+    if (earlier != null) {
+      earlier.join(attempt, answer);
+    }
+    return earlier != null;
+  }
+
+  /**
+   * Starts a transaction for a change that spans several partitions.
+   *
+   * @param attempt present if the client may retry
+   * @param requestedMillis time of the request, in epoch milliseconds
+   * @param answer receives EAGAIN if the outcome is unknown and the client should retry
+   */
+  public void begin(
+      CrossPartitionChange crossPartitionChange,
+      Optional<Attempt> attempt,
+      long requestedMillis,
+      Consumer<Result<ReplyCacheEntry.Value>> answer) {
+    if (attempt.isPresent() && join(attempt.get(), answer)) {
+      return;
+    }
+    if (inProgress >= MAX_IN_PROGRESS) {
+      answer.accept(
+          Result.failed(
+              Errno.EAGAIN, MAX_IN_PROGRESS + " cross-partition transactions are in progress"));
+      return;
+    }
+    inProgress++;
+    CrossPartitionTransaction transaction =
+        new CrossPartitionTransaction(
+            this, local, peers, planner, crossPartitionChange, attempt, requestedMillis);
+    transaction.onResult(
+        result -> {
+          inProgress--;
+          answer.accept(result);
+        });
+    attempt.ifPresent(a -> operations.put(a.operation(), transaction));
+    transaction.begin();
+  }
+
+  /**
+   * Resumes decided transactions that are incomplete, and aborts those that have timed out. Call
+   * about once a second.
+   */
+  public void resume() {
+    List.copyOf(undecided.values()).forEach(TwoPhaseCommitAttempt::checkTimeout);
+    local
+        .records()
+        .decisions(MAX_RESUMED)
+        .forEach(
+            (id, decision) -> {
+              if (!concluding.contains(id)) {
+                decided(id, decision, 0, () -> {});
+              }
+            });
+  }
+
+  /** Whether the prepare with this ticket is committed. Fails with EAGAIN while undecided. */
+  public Result<Boolean> verdict(TransactionId id, long ticket) {
+    Optional<CommitDecision> decision = local.records().decision(id);
+    if (decision.isPresent()) {
+      return Result.ok(decision.get().commits(ticket));
+    }
+    return undecided.containsKey(id)
+        ? Result.failed(Errno.EAGAIN, "transaction " + id + " is undecided")
+        : Result.ok(false);
+  }
+
+  /**
+   * Unregisters the transaction, unless a retry has since started another for the same operation.
+   */
+  void ended(CrossPartitionTransaction transaction, Optional<OperationId> operation) {
+    operation.ifPresent(id -> operations.remove(id, transaction));
+  }
+
+  void undecided(TransactionId id, TwoPhaseCommitAttempt twoPhaseCommitAttempt) {
+    undecided.put(id, twoPhaseCommitAttempt);
+  }
+
+  void aborted(TransactionId id) {
+    undecided.remove(id);
+  }
+
+  /** Has all participants commit, and then deletes the decision. */
+  void decided(TransactionId id, CommitDecision decision, long holder, Runnable done) {
+    undecided.remove(id);
+    concluding.add(id);
+    if (decision.participants().isEmpty()) {
+      // The change spanned partitions when it was requested, but had become local by the decision.
+      done.run();
+      deleteDecision(id);
+      return;
+    }
+    Set<Integer> open = new HashSet<>();
+    decision.participants().forEach(s -> open.add(s.partition()));
+    decision.participants().forEach(s -> conclude(id, s, holder, open, done, INITIAL_BACKOFF));
+  }
+
+  private void conclude(
+      TransactionId id,
+      CommitDecision.PreparedParticipant participant,
+      long holder,
+      Set<Integer> open,
+      Runnable done,
+      Duration pause) {
+    peers.conclude(
+        participant.partition(),
+        id,
+        participant.ticket(),
+        true,
+        holder,
+        result -> {
+          if (!(result instanceof Result.Ok<?>)) {
+            Duration next = pause.multipliedBy(2);
+            local.schedule(
+                pause,
+                () ->
+                    conclude(
+                        id,
+                        participant,
+                        0, // the client may have timed out and read what is about to change
+                        open,
+                        done,
+                        next.compareTo(MAX_BACKOFF) < 0 ? next : MAX_BACKOFF));
+          } else if (open.remove(participant.partition()) && open.isEmpty()) {
+            done.run();
+            deleteDecision(id);
+          }
+        });
+  }
+
+  private void deleteDecision(TransactionId id) {
+    local.change(n -> n.deleteDecision(id), result -> concluding.remove(id));
+  }
+}

@@ -1,0 +1,45 @@
+package io.troupe.mrc.transaction;
+
+import io.troupe.actors.across.Climbed;
+import io.troupe.actors.across.Share;
+import io.troupe.actors.across.TransactionId;
+import io.troupe.actors.across.Vote;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Name;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Sends {@link io.troupe.actors.volume.VolumeCommand}s to the volume's partitions, including this
+ * one. Each callback runs once. EAGAIN means that no reply came and the outcome is unknown.
+ */
+public interface TransactionPeers {
+  void follow(long inode, Consumer<Result<Attributes>> answer);
+
+  void attributes(long inode, Consumer<Result<Attributes>> answer);
+
+  void lookup(long parent, Name name, Consumer<Result<Attributes>> answer);
+
+  void walkAncestors(
+      TransactionId id, long directory, long lookedFor, Consumer<Result<Climbed>> answer);
+
+  void prepare(
+      int partition,
+      TransactionId id,
+      List<Share> shares,
+      long holder,
+      Consumer<Result<Vote>> answer);
+
+  void conclude(
+      int partition,
+      TransactionId id,
+      long ticket,
+      boolean commit,
+      long holder,
+      Consumer<Result<Done>> answer);
+
+  /** Asks the coordinator of the transaction. */
+  void verdict(TransactionId id, long ticket, Consumer<Result<Boolean>> answer);
+}

@@ -1,0 +1,78 @@
+package io.troupe.mrc.transaction;
+
+import io.troupe.actors.across.Share;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.volume.Sighting;
+import io.troupe.mrc.namespace.ReplyCacheEntry;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The operations that each partition performs in a transaction.
+ *
+ * @param toPrepare operations that must be prepared first
+ * @param withDecision the coordinator's operations, applied in the decision's commit
+ * @param cycleChecks paths that must not pass through a moved directory
+ * @param inode the inode in the reply; 0 for none, {@link Share#MADE} for the new one
+ * @param readOnlyResult the reply if nothing changes. It is based on several reads, so the
+ *     operations are no-ops that verify that all those reads hold at one instant
+ */
+record TransactionPlan(
+    List<Share> toPrepare,
+    List<Share> withDecision,
+    List<CycleCheck> cycleChecks,
+    long inode,
+    Optional<Result<ReplyCacheEntry.Value>> readOnlyResult) {
+
+  /** Requires that the path from a directory to the root avoids the moved directory. */
+  record CycleCheck(long from, long moved) {}
+
+  TransactionPlan {
+    toPrepare = List.copyOf(toPrepare);
+    withDecision = List.copyOf(withDecision);
+    cycleChecks = List.copyOf(cycleChecks);
+  }
+
+  static TransactionPlan of(Share toPrepare, Share withDecision, long inode) {
+    return new TransactionPlan(
+        List.of(toPrepare), List.of(withDecision), List.of(), inode, Optional.empty());
+  }
+
+  /** Whether the plan depends on the targets of entries, which may change until they are locked. */
+  boolean dependsOnEntries() {
+    return Stream.concat(toPrepare.stream(), withDecision.stream())
+        .anyMatch(s -> s instanceof Share.Entry e && e.from() != 0);
+  }
+
+  /** Whether the plan expects the same entry targets as these preconditions. */
+  boolean satisfies(List<Sighting> preconditions) {
+    return Stream.concat(toPrepare.stream(), withDecision.stream())
+        .noneMatch(
+            share ->
+                share instanceof Share.Entry e
+                    && preconditions.stream()
+                        .anyMatch(
+                            s ->
+                                s.directory() == e.directory()
+                                    && s.name().equals(e.name())
+                                    && s.inode() != e.from()));
+  }
+
+  /** Returns a plan in which the coordinator also prepares its operations. */
+  TransactionPlan preparingAll() {
+    return new TransactionPlan(
+        Stream.concat(withDecision.stream(), toPrepare.stream()).toList(),
+        List.of(),
+        cycleChecks,
+        inode,
+        readOnlyResult);
+  }
+
+  /**
+   * Whether the decision makes the whole change visible: a new directory exists from its prepare.
+   */
+  boolean isVisibleOnDecision() {
+    return toPrepare.stream().allMatch(s -> s instanceof Share.Make);
+  }
+}

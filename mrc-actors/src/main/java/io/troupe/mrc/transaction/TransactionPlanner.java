@@ -1,0 +1,258 @@
+package io.troupe.mrc.transaction;
+
+import io.troupe.actors.across.Share;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.mrc.namespace.RenameChecks;
+import io.troupe.mrc.namespace.ReplyCacheEntry;
+import io.troupe.mrc.placement.DirectoryPlacement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Splits a change into operations for each partition. Planning takes no locks: each operation has
+ * preconditions, and ESTALE triggers replanning if they no longer hold.
+ */
+record TransactionPlanner(
+    TransactionContext local, TransactionPeers peers, DirectoryPlacement directories) {
+  void plan(CrossPartitionChange crossPartitionChange, Consumer<Result<TransactionPlan>> answer) {
+    switch (crossPartitionChange) {
+      case CrossPartitionChange.MakeDirectory t -> answer.accept(makeDirectory(t));
+      case CrossPartitionChange.Unlink t -> answer.accept(unlink(t));
+      case CrossPartitionChange.RemoveDirectory t -> answer.accept(removeDirectory(t));
+      case CrossPartitionChange.Link t ->
+          ifInSameSubtrees(
+              t.newParent(),
+              t.inode(),
+              answer,
+              () ->
+                  answer.accept(
+                      Result.ok(
+                          TransactionPlan.of(
+                              new Share.Link(
+                                  t.inode(), t.newParent(), Optional.of(subtreesOf(t.newParent()))),
+                              new Share.Entry(t.newParent(), t.newName(), 0, t.inode(), 0),
+                              t.inode()))));
+      case CrossPartitionChange.Rename t ->
+          ifInSameSubtrees(t.parent(), t.newParent(), answer, () -> rename(t, answer));
+    }
+  }
+
+  /**
+   * Continues if a local directory and another inode are in the same subtrees. A missing inode is
+   * detected later.
+   */
+  private void ifInSameSubtrees(
+      long directory, long other, Consumer<Result<TransactionPlan>> answer, Runnable next) {
+    if (directory == other) {
+      next.run();
+      return;
+    }
+    peers.attributes(
+        other,
+        found -> {
+          if (found instanceof Result.Failed<Attributes> f && f.errno() != Errno.ENOENT) {
+            answer.accept(f.as());
+          } else if (found instanceof Result.Ok<Attributes>(Attributes target)
+              && local.records().attributes(directory)
+                  instanceof Result.Ok<Attributes>(Attributes here)
+              && !here.trees().equals(target.trees())
+              && !mayCrossBoundary(target)) {
+            answer.accept(RenameChecks.crossSubtreeError());
+          } else {
+            next.run();
+          }
+        });
+  }
+
+  /** Only the partition of a hard-linked file knows whether it has names outside its subtrees. */
+  private boolean mayCrossBoundary(Attributes a) {
+    return local.peersCheckLinks() && !a.isDirectory() && a.nlink() > 1;
+  }
+
+  /** Returns a local directory's subtrees, which are the same for both directories of a rename. */
+  private List<Long> subtreesOf(long directory) {
+    return local.records().attributes(directory) instanceof Result.Ok<Attributes>(Attributes a)
+        ? a.trees()
+        : List.of();
+  }
+
+  private Result<TransactionPlan> makeDirectory(CrossPartitionChange.MakeDirectory t) {
+    return local
+        .records()
+        .newDirectory(t.parent(), t.name(), t.mode(), t.caller(), directories)
+        .map(
+            make ->
+                Result.ok(
+                    TransactionPlan.of(
+                        make, new Share.Entry(t.parent(), t.name(), 0, Share.MADE, 1), Share.MADE)))
+        .orElse(Result.failed(Errno.ESTALE));
+  }
+
+  private Result<TransactionPlan> unlink(CrossPartitionChange.Unlink t) {
+    long inode = local.records().target(t.parent(), t.name());
+    return inode == 0
+        ? Result.failed(Errno.ESTALE)
+        : Result.ok(
+            TransactionPlan.of(
+                new Share.Unlink(inode, t.parent(), subtreesOf(t.parent())),
+                new Share.Entry(t.parent(), t.name(), inode, 0, 0),
+                0));
+  }
+
+  private Result<TransactionPlan> removeDirectory(CrossPartitionChange.RemoveDirectory t) {
+    long inode = local.records().target(t.parent(), t.name());
+    return inode == 0
+        ? Result.failed(Errno.ESTALE)
+        : Result.ok(
+            TransactionPlan.of(
+                new Share.RemoveDirectory(inode),
+                new Share.Entry(t.parent(), t.name(), inode, 0, -1),
+                0));
+  }
+
+  private void rename(CrossPartitionChange.Rename t, Consumer<Result<TransactionPlan>> answer) {
+    if (t.mode().leavesWhiteout()) {
+      answer.accept(
+          Result.failed(Errno.EXDEV, "RENAME_WHITEOUT is not supported across partitions"));
+      return;
+    }
+    long inode = local.records().target(t.parent(), t.name());
+    Optional<Errno> error = RenameChecks.checkName(t.newName());
+    if (inode == 0 || error.isPresent()) {
+      answer.accept(Result.failed(error.orElse(Errno.ESTALE)));
+      return;
+    }
+    peers.follow(
+        inode,
+        moved -> {
+          if (moved instanceof Result.Ok<Attributes>(Attributes m)) {
+            peers.lookup(t.newParent(), t.newName(), target -> answer.accept(rename(t, m, target)));
+          } else {
+            answer.accept(((Result.Failed<Attributes>) moved).as());
+          }
+        });
+  }
+
+  private Result<TransactionPlan> rename(
+      CrossPartitionChange.Rename t, Attributes moved, Result<Attributes> target) {
+    return switch (target) {
+      case Result.Ok<Attributes>(Attributes old) -> renameOver(t, moved, old);
+      case Result.Failed<Attributes> f when f.errno() == Errno.ESTALE ->
+          // The directory no longer exists, so a retry cannot help.
+          Result.failed(Errno.ENOENT, f.detail());
+      case Result.Failed<Attributes> f when f.errno() != Errno.ENOENT -> f.as();
+      case Result.Failed<Attributes> f ->
+          t.mode() == RenameMode.EXCHANGE
+              ? readOnlyPlan(t, moved.inode(), 0, f.as())
+              : move(t, moved, 0, Optional.empty(), moved.isDirectory() ? 1 : 0);
+    };
+  }
+
+  private Result<TransactionPlan> renameOver(
+      CrossPartitionChange.Rename t, Attributes moved, Attributes old) {
+    if (t.mode() == RenameMode.NO_REPLACE) {
+      return readOnlyPlan(t, moved.inode(), old.inode(), Result.failed(Errno.EEXIST));
+    }
+    if (moved.inode() == old.inode()) {
+      return readOnlyPlan(t, moved.inode(), old.inode(), Result.ok(ReplyCacheEntry.Value.DONE));
+    }
+    if (t.mode() == RenameMode.EXCHANGE) {
+      return exchange(t, moved, old);
+    }
+    Optional<Errno> error = RenameChecks.checkReplacement(moved, old);
+    if (error.isPresent()) {
+      return readOnlyPlan(t, moved.inode(), old.inode(), Result.failed(error.get()));
+    }
+    Share removal =
+        old.isDirectory()
+            ? new Share.RemoveDirectory(old.inode())
+            : new Share.Unlink(old.inode(), t.newParent(), subtreesOf(t.parent()));
+    return move(t, moved, old.inode(), Optional.of(removal), 0);
+  }
+
+  /**
+   * Plans a reply that is valid if both names have these targets at one instant; 0 means no entry.
+   */
+  private Result<TransactionPlan> readOnlyPlan(
+      CrossPartitionChange.Rename t, long moved, long old, Result<ReplyCacheEntry.Value> answer) {
+    TransactionPlan checks =
+        divide(
+            List.of(
+                new Share.Entry(t.parent(), t.name(), moved, moved, 0),
+                new Share.Entry(t.newParent(), t.newName(), old, old, 0)),
+            List.of());
+    return Result.ok(
+        new TransactionPlan(
+            checks.toPrepare(),
+            checks.withDecision(),
+            checks.cycleChecks(),
+            0,
+            Optional.of(answer)));
+  }
+
+  /**
+   * Plans to remove the old entry and point the new one at its inode.
+   *
+   * @param more change in the new parent's subdirectory count, if the parents differ
+   */
+  private Result<TransactionPlan> move(
+      CrossPartitionChange.Rename t,
+      Attributes moved,
+      long old,
+      Optional<Share> removal,
+      int more) {
+    boolean crosses = t.parent() != t.newParent();
+    boolean replacesDirectory = removal.filter(g -> g instanceof Share.RemoveDirectory).isPresent();
+    List<Share> shares = new ArrayList<>();
+    int less = moved.isDirectory() && (crosses || replacesDirectory) ? -1 : 0;
+    shares.add(new Share.Entry(t.parent(), t.name(), moved.inode(), 0, less));
+    shares.add(new Share.Entry(t.newParent(), t.newName(), old, moved.inode(), crosses ? more : 0));
+    shares.add(new Share.Move(moved.inode(), t.newParent(), t.parent()));
+    removal.ifPresent(shares::add);
+    List<TransactionPlan.CycleCheck> cycleChecks =
+        crosses && moved.isDirectory()
+            ? List.of(new TransactionPlan.CycleCheck(t.newParent(), moved.inode()))
+            : List.of();
+    return Result.ok(divide(shares, cycleChecks));
+  }
+
+  private Result<TransactionPlan> exchange(
+      CrossPartitionChange.Rename t, Attributes a, Attributes b) {
+    boolean crosses = t.parent() != t.newParent();
+    int more = crosses ? (a.isDirectory() ? 1 : 0) - (b.isDirectory() ? 1 : 0) : 0;
+    List<TransactionPlan.CycleCheck> cycleChecks = new ArrayList<>();
+    if (crosses && a.isDirectory()) {
+      cycleChecks.add(new TransactionPlan.CycleCheck(t.newParent(), a.inode()));
+    }
+    if (crosses && b.isDirectory()) {
+      cycleChecks.add(new TransactionPlan.CycleCheck(t.parent(), b.inode()));
+    }
+    return Result.ok(
+        divide(
+            List.of(
+                new Share.Entry(t.parent(), t.name(), a.inode(), b.inode(), -more),
+                new Share.Entry(t.newParent(), t.newName(), b.inode(), a.inode(), more),
+                new Share.Move(a.inode(), t.newParent(), t.parent()),
+                new Share.Move(b.inode(), t.parent(), t.newParent())),
+            cycleChecks));
+  }
+
+  /**
+   * Selects the operations to prepare: the remote ones, and also the local ones if a directory
+   * changes parent, because nothing may change during the cycle check.
+   */
+  private TransactionPlan divide(List<Share> shares, List<TransactionPlan.CycleCheck> cycleChecks) {
+    List<Share> toPrepare = new ArrayList<>();
+    List<Share> last = new ArrayList<>();
+    for (Share share : shares) {
+      boolean own = share.partition() == local.partition() && cycleChecks.isEmpty();
+      (own ? last : toPrepare).add(share);
+    }
+    return new TransactionPlan(toPrepare, last, cycleChecks, 0, Optional.empty());
+  }
+}

@@ -1,0 +1,351 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.across.Climbed;
+import io.troupe.actors.across.TransactionId;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.delegation.ChangeAuthor;
+import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.ReplyCacheEntry;
+import io.troupe.mrc.placement.DirectoryPlacement;
+import io.troupe.mrc.transaction.CrossPartitionChange;
+import io.troupe.mrc.transaction.TransactionContext;
+import io.troupe.mrc.transaction.TransactionCoordinator;
+import io.troupe.mrc.transaction.TransactionParticipant;
+import io.troupe.mrc.transaction.TransactionPeers;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Handles everything that involves a volume's other partitions: transactions (see {@link
+ * TransactionCoordinator}), entries that refer to remote inodes, and requests blocked by a
+ * transaction's locks.
+ */
+final class CrossPartitionHandler implements TransactionContext {
+  private final PartitionId partition;
+  private final int maxBlocked;
+  private final NamespaceReader namespace;
+  private final PartitionContext context;
+  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<VolumeCommand.Asked> retry;
+  private final BooleanSupplier hasSpace;
+  private final Clock clock;
+  private final TransactionCoordinator coordinator;
+  private final TransactionParticipant participant;
+  private final DirectoryEntryResolver directoryEntryResolver;
+  private final ChangeAuditor changeAuditor;
+
+  private record BlockedRequest(
+      VolumeCommand.Asked command, Runnable retry, long requestedMillis) {}
+
+  private List<BlockedRequest> blocked = new ArrayList<>();
+  private boolean peersCheckLinks;
+
+  /** The original arrival time of the request that is being retried. */
+  private Optional<Long> retriedRequestMillis = Optional.empty();
+
+  /**
+   * Creates the handler of one partition.
+   *
+   * @param maxBlocked the number of requests that may wait for transactions
+   * @param directories chooses the partition of a new directory
+   * @param changes queues changes to the namespace
+   * @param retry retries a request that has waited
+   * @param hasSpace whether the disk has free space
+   */
+  CrossPartitionHandler(
+      PartitionId partition,
+      int maxBlocked,
+      NamespaceReader namespace,
+      DirectoryPlacement directories,
+      PartitionContext context,
+      Consumer<QueuedChange<?>> changes,
+      Consumer<VolumeCommand.Asked> retry,
+      BooleanSupplier hasSpace,
+      ChangeAuditor changeAuditor,
+      Clock clock) {
+    this.changeAuditor = changeAuditor;
+    this.partition = partition;
+    this.maxBlocked = maxBlocked;
+    this.namespace = namespace;
+    this.context = context;
+    this.changes = changes;
+    this.retry = retry;
+    this.hasSpace = hasSpace;
+    this.clock = clock;
+    TransactionPeers peers = new TransactionPeerClient(context);
+    this.coordinator = new TransactionCoordinator(this, peers, directories);
+    this.participant = new TransactionParticipant(this, peers, this::retryBlocked);
+    this.directoryEntryResolver = new DirectoryEntryResolver(partition, context);
+  }
+
+  // ---- entries that refer to other partitions
+
+  /**
+   * Answers a lookup.
+   *
+   * @param original the command as received, for a retry
+   */
+  void lookup(VolumeCommand.Lookup c, VolumeCommand.Asked original) {
+    directoryEntryResolver.lookup(
+        namespace,
+        c,
+        found -> blockIfLocked(c, () -> retry.accept(original), requestedMillis(), found));
+  }
+
+  /**
+   * Answers a listing.
+   *
+   * @param admission receives the local page and the action that sends the reply
+   */
+  void readDirectory(VolumeCommand.ReadDirectory c, BiConsumer<DirectoryPage, Runnable> admission) {
+    readDirectory(c, namespace.transactionsWithin(c.inode()), admission);
+  }
+
+  /** Waits only for the transactions that were open on arrival, since new ones may keep coming. */
+  private void readDirectory(
+      VolumeCommand.ReadDirectory c,
+      Set<TransactionId> open,
+      BiConsumer<DirectoryPage, Runnable> admission) {
+    Result<DirectoryPage> found =
+        namespace.readDirectory(c.inode(), c.afterCookie(), c.maxEntries(), open);
+    if (found instanceof Result.Ok<DirectoryPage>(DirectoryPage page)) {
+      admission.accept(
+          page, () -> directoryEntryResolver.readDirectory(found, c.replyTo(), none -> false));
+    } else if (!blockIfLocked(
+        c, () -> readDirectory(c, open, admission), requestedMillis(), found)) {
+      c.replyTo().tell(found);
+    }
+  }
+
+  // ---- clients' changes
+
+  /** Returns the arrival time of the current command. */
+  long requestedMillis() {
+    return retriedRequestMillis.orElseGet(clock::millis);
+  }
+
+  /**
+   * Blocks the command or starts a transaction if its local result requires that, and returns
+   * whether the reply is left to this handler.
+   */
+  boolean takesOver(
+      VolumeCommand.Change change,
+      Optional<Attempt> attempt,
+      long requestedMillis,
+      Result<?> result) {
+    VolumeCommand.Asked command =
+        attempt.<VolumeCommand.Asked>map(a -> new VolumeCommand.Once(a, change)).orElse(change);
+    if (blockIfLocked(command, () -> retry.accept(command), requestedMillis, result)) {
+      return true;
+    }
+    if (!(result instanceof Result.Failed<?> f) || f.errno() != Errno.EXDEV) {
+      return false;
+    }
+    if (attempt.isPresent() && joins(change, attempt.get())) {
+      return true; // the attempt that began the transaction logs its outcome
+    }
+    Optional<TransactionRequest> spread = transactionRequest(change);
+    spread.ifPresent(
+        s ->
+            coordinator.begin(
+                s.crossPartitionChange(),
+                attempt,
+                requestedMillis,
+                changeAuditor.auditTransaction(change, attempt, s.answer())));
+    return spread.isPresent();
+  }
+
+  /** A change that may span partitions, and the callback for its result. */
+  private record TransactionRequest(
+      CrossPartitionChange crossPartitionChange, Consumer<Result<ReplyCacheEntry.Value>> answer) {
+    static TransactionRequest done(
+        CrossPartitionChange crossPartitionChange, ActorRef<Result<Done>> replyTo) {
+      return new TransactionRequest(
+          crossPartitionChange, result -> replyTo.tell(result.map(v -> Done.DONE)));
+    }
+  }
+
+  private Optional<TransactionRequest> transactionRequest(VolumeCommand.Change change) {
+    return switch (change) {
+      case VolumeCommand.MakeDirectory c ->
+          Optional.of(
+              new TransactionRequest(
+                  new CrossPartitionChange.MakeDirectory(
+                      c.parent(), c.name(), c.mode(), c.caller()),
+                  result -> answer(result, c.replyTo())));
+      case VolumeCommand.Link c ->
+          Optional.of(
+              new TransactionRequest(
+                  new CrossPartitionChange.Link(c.inode(), c.newParent(), c.newName()),
+                  result -> answer(result, c.replyTo())));
+      case VolumeCommand.Unlink c ->
+          Optional.of(
+              TransactionRequest.done(
+                  new CrossPartitionChange.Unlink(c.parent(), c.name()), c.replyTo()));
+      case VolumeCommand.RemoveDirectory c ->
+          Optional.of(
+              TransactionRequest.done(
+                  new CrossPartitionChange.RemoveDirectory(c.parent(), c.name()), c.replyTo()));
+      case VolumeCommand.Rename c ->
+          Optional.of(
+              TransactionRequest.done(
+                  new CrossPartitionChange.Rename(
+                      c.parent(), c.name(), c.newParent(), c.newName(), c.mode()),
+                  c.replyTo()));
+      default -> Optional.empty();
+    };
+  }
+
+  private void answer(Result<ReplyCacheEntry.Value> result, ActorRef<Result<Attributes>> replyTo) {
+    switch (result) {
+      // Yields ENOENT if the inode has been removed since. Unlike with a lookup, a retry cannot
+      // help.
+      case Result.Ok<ReplyCacheEntry.Value>(ReplyCacheEntry.Value value) ->
+          context.forward(
+              PartitionId.ofInode(partition.volume(), value.inode()),
+              new VolumeCommand.GetAttributes(value.inode(), replyTo));
+      case Result.Failed<ReplyCacheEntry.Value> f -> replyTo.tell(f.as());
+    }
+  }
+
+  boolean isInProgress(Attempt attempt) {
+    return coordinator.isInProgress(attempt.operation());
+  }
+
+  /** Attaches a retry to the running transaction of an earlier attempt; false if there is none. */
+  boolean joins(VolumeCommand.Change change, Attempt attempt) {
+    return isInProgress(attempt)
+        && coordinator.join(attempt, transactionRequest(change).orElseThrow().answer());
+  }
+
+  // ---- requests that wait for a transaction to end
+
+  /** Parks a request that hit a transaction's lock until some transaction ends. */
+  private boolean blockIfLocked(
+      VolumeCommand.Asked command, Runnable later, long requestedMillis, Result<?> result) {
+    if (!(result instanceof Result.Failed<?> f) || f.errno() != Errno.EBUSY) {
+      return false;
+    }
+    if (blocked.size() < maxBlocked) {
+      blocked.add(new BlockedRequest(command, later, requestedMillis));
+    } else {
+      command.refuse(Errno.EAGAIN, f.detail());
+    }
+    return true;
+  }
+
+  /**
+   * Retries the blocked requests. Expired ones must not run late; a waiting client has resent them.
+   */
+  private void retryBlocked() {
+    List<BlockedRequest> waited = blocked;
+    blocked = new ArrayList<>();
+    long oldest = clock.millis() - StartupRequestStash.MAX_WAIT.toMillis();
+    for (BlockedRequest h : waited) {
+      if (h.requestedMillis() < oldest) {
+        h.command().refuse(Errno.EAGAIN, "timed out waiting for a cross-partition transaction");
+      } else {
+        retriedRequestMillis = Optional.of(h.requestedMillis());
+        h.retry().run();
+        retriedRequestMillis = Optional.empty();
+      }
+    }
+  }
+
+  void tick() {
+    coordinator.resume();
+    participant.pollCoordinators();
+    retryBlocked();
+  }
+
+  // ---- requests from other partitions
+
+  void receive(VolumeCommand.Across command) {
+    switch (command) {
+      case VolumeCommand.Climb c ->
+          c.replyTo()
+              .tell(
+                  namespace
+                      .walkAncestors(c.transaction(), c.directory(), c.lookedFor())
+                      .<Result<Climbed>>map(Result::ok)
+                      .orElse(Result.failed(Errno.EAGAIN, c.directory() + " is gone")));
+      case VolumeCommand.Prepare c ->
+          participant.prepare(c.transaction(), c.shares(), c.holder(), c.replyTo()::tell);
+      case VolumeCommand.Conclude c ->
+          participant.conclude(
+              c.transaction(), c.ticket(), c.carryOut(), c.holder(), c.replyTo()::tell);
+      case VolumeCommand.GetVerdict c -> c.replyTo().tell(verdict(c.transaction(), c.ticket()));
+    }
+  }
+
+  private Result<Boolean> verdict(TransactionId id, long ticket) {
+    return coordinator.verdict(id, ticket);
+  }
+
+  // ---- for transactions
+
+  void useProtocol(int protocol) {
+    peersCheckLinks = protocol >= Protocol.RESILIENCE;
+  }
+
+  @Override
+  public boolean peersCheckLinks() {
+    return peersCheckLinks;
+  }
+
+  @Override
+  public int partition() {
+    return partition.number();
+  }
+
+  @Override
+  public NamespaceReader records() {
+    return namespace;
+  }
+
+  @Override
+  public boolean hasSpace() {
+    return hasSpace.getAsBoolean();
+  }
+
+  @Override
+  public <T> void change(
+      ChangeAuthor author,
+      Function<NamespaceWriter, Result<T>> change,
+      Consumer<Result<T>> answer) {
+    changes.accept(QueuedChange.transactional(change, answer).by(author));
+  }
+
+  @Override
+  public void schedule(Duration pause, Runnable action) {
+    context.schedule(pause, action);
+  }
+
+  @Override
+  public long millis() {
+    return clock.millis();
+  }
+
+  @Override
+  public long random() {
+    return context.random();
+  }
+}

@@ -1,0 +1,179 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.stream.ObjectPosition;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.mrc.delegation.DelegationTable;
+import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.SizeMarkRecords.Mark;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Recovers the size and modification time of a {@linkplain io.troupe.mrc.namespace.SizeMarkRecords
+ * marked file} from its OSDs, when the writer has lost its delegation without a last report.
+ *
+ * <p>Requests about the file wait for the recovery as they would for a recall. If an OSD does not
+ * answer in time, lookups and listings go on with the last reported size, so that the directory
+ * stays usable. Opens and truncates are refused until the size is known.
+ */
+final class FileSizeRecovery {
+  static final Duration BLOCKS_FOR = Duration.ofSeconds(3);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+
+  /** The recovery of one mark. It is over when {@link #running} no longer has it. */
+  private record RecoveryRun(Mark mark, Runnable unblock) {}
+
+  private final NamespaceReader namespace;
+  private final DelegationTable delegations;
+  private final PartitionContext context;
+  private final ExplicitMtimeTracker touched;
+  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<Runnable> guarded;
+  private final Map<Long, Mark> marks = new LinkedHashMap<>();
+  private final Map<Long, RecoveryRun> running = new HashMap<>();
+
+  /**
+   * Creates the size recovery of one partition.
+   *
+   * @param guarded runs an action that reads records, and reports it if they are unreadable
+   */
+  FileSizeRecovery(
+      NamespaceReader namespace,
+      DelegationTable delegations,
+      PartitionContext context,
+      ExplicitMtimeTracker touched,
+      Consumer<QueuedChange<?>> changes,
+      Consumer<Runnable> guarded) {
+    this.namespace = namespace;
+    this.delegations = delegations;
+    this.context = context;
+    this.touched = touched;
+    this.changes = changes;
+    this.guarded = guarded;
+  }
+
+  /** Loads the marks, after the delegations are initialized and before any request is answered. */
+  void begin() {
+    namespace.sizeMarks().forEach(mark -> marks.put(mark.inode(), mark));
+    List.copyOf(marks.values()).forEach(this::check);
+  }
+
+  boolean isMarked(long inode) {
+    return marks.containsKey(inode);
+  }
+
+  /** Whether the file's size is unknown until its OSDs answer. */
+  boolean isRunning(long inode) {
+    return running.containsKey(inode);
+  }
+
+  static <T> Result.Failed<T> refusal(long inode) {
+    return new Result.Failed<>(
+        Errno.EAGAIN, "the size of file " + inode + " is being recovered from its OSDs");
+  }
+
+  /** A holder has answered a recall, or was evicted. */
+  void released(long holder) {
+    if (!marks.isEmpty()) {
+      marks.values().stream().filter(m -> m.holder() == holder).toList().forEach(this::check);
+    }
+  }
+
+  /** A commit may have set or removed the mark of a file. */
+  void changed(long inode) {
+    guarded.accept(() -> follow(inode, namespace.sizeMark(inode)));
+  }
+
+  private void follow(long inode, Optional<Mark> mark) {
+    Optional<RecoveryRun> outdated =
+        Optional.ofNullable(running.get(inode)).filter(r -> !mark.equals(Optional.of(r.mark())));
+    outdated.ifPresent(run -> running.remove(inode));
+    mark.ifPresentOrElse(m -> marks.put(inode, m), () -> marks.remove(inode));
+    mark.ifPresent(this::check);
+    outdated.ifPresent(run -> run.unblock().run());
+  }
+
+  private void check(Mark mark) {
+    if (!isRunning(mark.inode()) && !delegations.isExclusiveHolder(mark.holder(), mark.inode())) {
+      RecoveryRun run = new RecoveryRun(mark, delegations.block(mark.inode()));
+      running.put(mark.inode(), run);
+      context.schedule(BLOCKS_FOR, run.unblock());
+      attemptAfter(Duration.ZERO, run);
+    }
+  }
+
+  private void attemptAfter(Duration pause, RecoveryRun run) {
+    context.schedule(pause, () -> guarded.accept(() -> attempt(run)));
+  }
+
+  private void attempt(RecoveryRun run) {
+    long inode = run.mark().inode();
+    if (run.equals(running.get(inode))) {
+      Optional<ReplicaLocation> location =
+          namespace.describe(inode) instanceof Result.Ok<FileDescription>(FileDescription file)
+              ? file.xlocs().map(xlocs -> xlocs.first())
+              : Optional.empty();
+      collect(
+          run,
+          new ArrayDeque<>(location.map(ReplicaLocation::osds).orElse(List.of())),
+          SyncedEnd.NONE);
+    }
+  }
+
+  private void collect(RecoveryRun run, Deque<OsdId> osds, SyncedEnd soFar) {
+    if (osds.isEmpty()) {
+      commit(run, soFar);
+      return;
+    }
+    context.askSyncedEnd(
+        osds.remove(),
+        run.mark().inode(),
+        answer -> {
+          if (answer instanceof Result.Ok<SyncedEnd>(SyncedEnd end)) {
+            collect(run, osds, soFar.and(end));
+          } else {
+            attemptAfter(RETRY_DELAY, run);
+          }
+        });
+  }
+
+  private void commit(RecoveryRun run, SyncedEnd end) {
+    Mark mark = run.mark();
+    changes.accept(
+        QueuedChange.<Boolean>reclaimingAndOpening(
+            n -> Result.ok(n.removeSizeMark(mark) && report(n, mark, end)),
+            (result, recalled) -> {
+              changed(mark.inode());
+              attemptAfter(RETRY_DELAY, run); // does nothing unless the commit has failed
+            }));
+  }
+
+  /** Returns whether the writer had synced anything under the mark. */
+  private boolean report(NamespaceWriter n, Mark mark, SyncedEnd end) {
+    long inode = mark.inode();
+    if (end.mtime().compareTo(mark.since()) <= 0
+        || !(namespace.describe(inode) instanceof Result.Ok<FileDescription>(FileDescription file))
+        || file.attributes().truncateEpoch() != end.truncateEpoch()) {
+      return false;
+    }
+    int objectSizeBytes = file.xlocs().orElseThrow().first().striping().objectSizeBytes();
+    long sizeBytes = ObjectPosition.offset(end.position(), objectSizeBytes);
+    Optional<FileTime> mtime = Optional.of(end.mtime()).filter(t -> !touched.wasSetSince(inode, t));
+    return n.reportSize(inode, end.truncateEpoch(), sizeBytes, mtime, false)
+        instanceof Result.Ok<?>;
+  }
+}

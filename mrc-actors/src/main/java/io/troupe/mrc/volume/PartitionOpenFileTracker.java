@@ -1,0 +1,611 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.session.SessionLease;
+import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.OpenCount;
+import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.NamespaceWriter;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Tracks a partition's open files. Opens are counted here up to a limit, and by the File entities
+ * beyond it. An unlinked file is deleted when neither counts an open. After a restart the clients
+ * report their open files, and every file counts as open until the {@link ReopenGracePeriod} ends.
+ */
+final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
+  /** Files released per batch when the grace is over. */
+  private static final int RELEASE_STEP = 64;
+
+  /** The delay after a release was refused because too many changes are queued. */
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+  static final String CLIENT_TIMED_OUT = "the request's deadline has passed";
+
+  private final PartitionId partition;
+  private final MrcSettings settings;
+  private final NamespaceReader namespace;
+  private final RetryDeduplicator retryDeduplicator;
+  private final Incarnation incarnation;
+  private final PartitionContext context;
+  private final Clock clock;
+  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<VolumeCommand.Asked> retry;
+  private final PartitionOpenCounts openCounts;
+  private final ClientSessionTable clientSessionTable;
+  private final FileLockCoordinator locks;
+  private final ReopenGracePeriod grace = new ReopenGracePeriod();
+
+  /** Files that the batch being built opens: they are counted when it is durable. */
+  private final Set<Long> creating = new HashSet<>();
+
+  /** Files that the batch in flight deletes. Their opens wait for its outcome. */
+  private Set<Long> releasing = Set.of();
+
+  /** Files that the batch in flight truncates, which must have no other opener until it ends. */
+  private final Set<Long> truncating = new HashSet<>();
+
+  private List<VolumeCommand.Asked> blockedOpens = new ArrayList<>();
+
+  /** Files whose entities count opens, but whose flag is not committed yet. */
+  private final Set<Long> pendingEntityFlags = new HashSet<>();
+
+  /** Unlinked files that are open here. They are deleted on their last close. */
+  private final Set<Long> openOrphans = new HashSet<>();
+
+  /**
+   * Creates a tracker without open files.
+   *
+   * @param changes queues changes to the namespace
+   * @param retry retries a request that has waited
+   */
+  PartitionOpenFileTracker(
+      PartitionId partition,
+      MrcSettings settings,
+      NamespaceReader namespace,
+      RetryDeduplicator retryDeduplicator,
+      Incarnation incarnation,
+      PartitionContext context,
+      Clock clock,
+      Consumer<QueuedChange<?>> changes,
+      Consumer<VolumeCommand.Asked> retry) {
+    this.partition = partition;
+    this.settings = settings;
+    this.namespace = namespace;
+    this.retryDeduplicator = retryDeduplicator;
+    this.incarnation = incarnation;
+    this.context = context;
+    this.clock = clock;
+    this.changes = changes;
+    this.retry = retry;
+    this.openCounts =
+        new PartitionOpenCounts(settings.maxOpens(), context::watch, context::unwatch);
+    this.clientSessionTable =
+        new ClientSessionTable(
+            partition, settings.sessions(), context, changes, new SessionCallbacks());
+    this.locks =
+        new FileLockCoordinator(
+            partition,
+            isLocked -> new LockedFileMarkers(namespace, changes, isLocked),
+            openCounts,
+            clientSessionTable,
+            grace,
+            this::entityMayCountOpens);
+  }
+
+  // ---- sessions
+
+  private final class SessionCallbacks implements ClientSessionTable.OpenFileState {
+    @Override
+    public List<Long> openFiles(ActorRef<SessionEvent> actor) {
+      return openCounts.filesOf(actor);
+    }
+
+    @Override
+    public void drop(ActorRef<SessionEvent> actor) {
+      forget(actor);
+    }
+
+    @Override
+    public void dropLocks(long inode, ActorRef<SessionEvent> actor) {
+      locks.closed(inode, actor);
+    }
+
+    @Override
+    public void released(long inode) {
+      locks.wakeWaiters(inode);
+      closed(inode);
+    }
+  }
+
+  void recoverSessions() {
+    clientSessionTable.recover(namespace.sessionFiles());
+  }
+
+  Result<SessionLease> renew(VolumeCommand.RenewSession c) {
+    return clientSessionTable.renew(c, incarnation.toldAt(clock.instant()), grace.isOver());
+  }
+
+  private boolean isOpenOrReserved(long inode) {
+    return openCounts.isOpen(inode) || clientSessionTable.isReserved(inode);
+  }
+
+  // ---- opens and closes
+
+  void open(VolumeCommand.OpenFile c, Optional<Attempt> attempt) {
+    if (releasing.contains(c.inode()) || truncating.contains(c.inode())) {
+      if (blockedOpens.size() < settings.maxPending()) {
+        blockedOpens.add(
+            attempt.<VolumeCommand.Asked>map(a -> new VolumeCommand.Once(a, c)).orElse(c));
+      } else {
+        c.replyTo().tell(Result.failed(Errno.EAGAIN, "too many opens wait for file " + c.inode()));
+      }
+      return;
+    }
+    Optional<OperationId> id = attempt.map(Attempt::operation);
+    Result<FileDescription> described = namespace.describe(c.inode());
+    if (described instanceof Result.Ok<FileDescription>(FileDescription d)
+        && d.xlocs().isPresent()) {
+      if (openCounts.isFull() && !retryDeduplicator.wasCounted(id)) {
+        markEntityCountsOpens(Set.of(c.inode()));
+        grace.forget(c.inode());
+        context.tellFile(c.inode(), new FileCommand.Open(c.session(), id, c.replyTo()));
+        return;
+      }
+      if (retryDeduplicator.tryCountOpen(id)) {
+        count(d.attributes(), c.session());
+      }
+    }
+    c.replyTo().tell(described);
+  }
+
+  /**
+   * Opens all files or none, so that a retry knows what the first attempt has counted.
+   *
+   * @param isBusy identifies further files that cannot be opened now
+   */
+  Result<List<FileDescription>> openAll(
+      VolumeCommand.OpenFiles c, Optional<OperationId> id, LongPredicate isBusy) {
+    if (c.inodes().size() > VolumeCommand.OpenFiles.MAX) {
+      return Result.failed(Errno.EINVAL, "cannot open " + c.inodes().size() + " files at a time");
+    }
+    if (!retryDeduplicator.wasCounted(id)
+        && (openCounts.isFull()
+            || c.inodes().stream()
+                .anyMatch(
+                    i -> releasing.contains(i) || truncating.contains(i) || isBusy.test(i)))) {
+      return Result.failed(Errno.EBUSY, "the files have to be opened one by one");
+    }
+    List<FileDescription> files =
+        c.inodes().stream()
+            .distinct()
+            .map(namespace::describe)
+            .filter(r -> r instanceof Result.Ok<FileDescription>(var d) && d.xlocs().isPresent())
+            .map(Result::orThrow)
+            .toList();
+    if (retryDeduplicator.tryCountOpen(id)) {
+      files.forEach(d -> count(d.attributes(), c.session()));
+    }
+    return Result.ok(files);
+  }
+
+  private void count(Attributes file, ActorRef<SessionEvent> session) {
+    openCounts.open(file.inode(), session);
+    clientSessionTable.opened(file.inode(), session);
+    if (file.nlink() == 0) {
+      openOrphans.add(file.inode());
+    }
+  }
+
+  /** Whether the client has timed out, and would therefore never close an open counted now. */
+  private boolean isExpired(Optional<Attempt> attempt) {
+    return attempt.filter(a -> a.isOver(clock.instant())).isPresent();
+  }
+
+  FileLockCoordinator locks() {
+    return locks;
+  }
+
+  void reportLocks(VolumeCommand.TellLocks c) {
+    if (c.incarnation().equals(incarnation)) {
+      locks.handleReport(c);
+    } else {
+      c.replyTo().tell(staleIncarnation().as());
+    }
+  }
+
+  Result<Done> close(VolumeCommand.CloseFiles c) {
+    if (!c.incarnation().equals(incarnation)) {
+      return staleIncarnation();
+    }
+    if (openCounts.acceptClose(c.session(), c.number())) {
+      c.inodes().forEach(inode -> close(inode, c.session()));
+    }
+    return Result.ok(Done.DONE);
+  }
+
+  private Result.Failed<Done> staleIncarnation() {
+    return new Result.Failed<>(Errno.ESTALE, "partition " + partition + " has restarted");
+  }
+
+  private void close(long inode, ActorRef<SessionEvent> session) {
+    if (openCounts.close(inode, session)) {
+      if (openCounts.opens(inode, session) == 0) {
+        clientSessionTable.closed(inode, session);
+        locks.closed(inode, session);
+      }
+      closed(inode);
+    } else if (entityMayCountOpens(inode)) {
+      context.tellFile(inode, new FileCommand.Close(session, context.ignoreRef()));
+    }
+  }
+
+  private void closed(long inode) {
+    if (!isOpenOrReserved(inode) && openOrphans.remove(inode)) {
+      unlinked(inode);
+    }
+  }
+
+  Result<Done> end(String session) {
+    clientSessionTable.end(session);
+    openCounts.session(session).ifPresent(this::forget);
+    return Result.ok(Done.DONE);
+  }
+
+  /** The actor is gone. A durable session outlives it. */
+  void forget(ActorRef<SessionEvent> session) {
+    if (clientSessionTable.epoch(session) == 0) {
+      locks.forget(session);
+      openCounts.forget(session).forEach(this::closed);
+    }
+  }
+
+  /**
+   * Returns how far any client may have written to a file that is about to be truncated. If that is
+   * known, new opens wait for the truncate, which could otherwise discard their writes.
+   */
+  long writtenBytes(VolumeCommand.BeginTruncate c) {
+    long inode = c.inode();
+    if (!hasNoOtherOpener(inode, c.session())
+        || !openCounts.isOpenOnlyBy(inode, c.session())
+        || clientSessionTable.isReserved(inode)) {
+      return Long.MAX_VALUE;
+    }
+    truncating.add(inode);
+    return c.session().isPresent() ? c.writtenBytes() : 0;
+  }
+
+  /** Whether it is certain that no session has the file open except that one and silent ones. */
+  boolean hasNoOtherOpener(long inode, Optional<ActorRef<SessionEvent>> session) {
+    return !entityMayCountOpens(inode) && !mayBeInUse(inode, session);
+  }
+
+  /**
+   * As {@link #mayBeOpen}, without one session and the silent ones, which may be dead for hours.
+   */
+  boolean mayBeInUse(long inode, Optional<ActorRef<SessionEvent>> except) {
+    return !grace.isOver()
+        || creating.contains(inode)
+        || pendingEntityFlags.contains(inode)
+        || clientSessionTable.isReservedForActive(inode, except)
+        || (!openCounts.isOpenOnlyBy(inode, except)
+            && openCounts.isHeldByAny(
+                inode, s -> !except.equals(Optional.of(s)) && !clientSessionTable.isSilent(s)));
+  }
+
+  // ---- creates that open what they create
+
+  Result<CreatedFile> create(VolumeCommand.CreateFile c, NamespaceWriter n) {
+    Result<CreatedFile> result =
+        n.createFile(c.parent(), c.name(), c.mode(), c.caller(), c.exclusive());
+    if (result instanceof Result.Ok<CreatedFile>(CreatedFile created) && c.opener().isPresent()) {
+      creating.add(created.file().attributes().inode());
+    }
+    return result;
+  }
+
+  /** Completes a create that has committed or failed. The open is counted before the reply. */
+  void created(
+      VolumeCommand.CreateFile c,
+      Optional<Attempt> attempt,
+      Result<CreatedFile> result,
+      Executor recalled) {
+    Optional<OperationId> id = attempt.map(Attempt::operation);
+    if (result instanceof Result.Ok<CreatedFile>(CreatedFile made) && made.created()) {
+      grace.fileCreated(made.file().attributes().inode());
+    }
+    if (result instanceof Result.Ok<CreatedFile>(CreatedFile created)
+        && created.file().xlocs().isPresent()
+        && c.opener().isPresent()
+        && !retryDeduplicator.wasCounted(id)
+        && !isOvertaken(attempt, created.file().attributes().inode())) {
+      if (isExpired(attempt)) {
+        c.replyTo().tell(Result.failed(Errno.EAGAIN, CLIENT_TIMED_OUT));
+        return;
+      }
+      long inode = created.file().attributes().inode();
+      if (openCounts.isFull()) {
+        CompletionStage<Result<CreatedFile>> opened = openedByEntity(inode, c, id, result);
+        recalled.execute(() -> opened.thenAccept(c.replyTo()::tell));
+        return;
+      }
+      retryDeduplicator.tryCountOpen(id);
+      count(created.file().attributes(), c.opener().get());
+    }
+    recalled.execute(() -> c.replyTo().tell(result));
+  }
+
+  /**
+   * Whether a delayed first attempt found the file created by its own retry, perhaps at another
+   * Volume. The client may have closed the file since, so counting the open would leak it.
+   */
+  private boolean isOvertaken(Optional<Attempt> attempt, long inode) {
+    return attempt.filter(a -> !a.again()).isPresent() && !creating.contains(inode);
+  }
+
+  private CompletionStage<Result<CreatedFile>> openedByEntity(
+      long inode,
+      VolumeCommand.CreateFile c,
+      Optional<OperationId> id,
+      Result<CreatedFile> result) {
+    markEntityCountsOpens(Set.of(inode));
+    CompletionStage<Result<FileDescription>> opened =
+        context.askFile(inode, r -> new FileCommand.Open(c.opener().orElseThrow(), id, r));
+    return opened.handle(
+        (open, failure) ->
+            failure == null && open instanceof Result.Ok<FileDescription>
+                ? result
+                : Result.failed(Errno.EAGAIN, "the file's entity does not answer"));
+  }
+
+  /** Whether more opens can be counted here. */
+  boolean hasCapacity() {
+    return !openCounts.isFull();
+  }
+
+  /** Registers files that the current batch creates and that their holder has open. */
+  void expectOpens(List<Long> inodes) {
+    creating.addAll(inodes);
+  }
+
+  /**
+   * Counts the opens of a committed backlog, even beyond the limit. Write-back then pauses until
+   * there is capacity.
+   */
+  void backlogCommitted(VolumeCommand.HandOver c, Optional<OperationId> id, Set<Long> made) {
+    made.forEach(grace::fileCreated);
+    boolean isFirst = !c.opens().isEmpty() && retryDeduplicator.tryCountOpen(id);
+    for (long inode : c.opens()) {
+      if ((isFirst || made.contains(inode))
+          && openCounts.opens(inode, c.session())
+              == 0 // the client sends no other open before this reply
+          && namespace.attributes(inode) instanceof Result.Ok<Attributes>(Attributes a)) {
+        count(a, c.session());
+      }
+    }
+  }
+
+  /** Asks the File entity to complete a pending truncate that a client is waiting for. */
+  void finishTruncate(long inode) {
+    context.tellFile(inode, new FileCommand.FinishCut(context.ignoreRef()));
+  }
+
+  // ---- batch hooks
+
+  @Override
+  public void batchBegins() {
+    creating.clear();
+  }
+
+  @Override
+  public boolean mayBeOpen(long inode) {
+    return !grace.isOver()
+        || isOpenOrReserved(inode)
+        || creating.contains(inode)
+        || pendingEntityFlags.contains(inode);
+  }
+
+  @Override
+  public void deletedByBatch(Set<Long> inodes) {
+    releasing = inodes;
+  }
+
+  @Override
+  public void batchEnded() {
+    releasing = Set.of();
+    truncating.clear();
+    List<VolumeCommand.Asked> held = blockedOpens;
+    blockedOpens = new ArrayList<>();
+    held.forEach(retry);
+  }
+
+  /** A file that may be open has lost its last name. */
+  @Override
+  public void unlinked(long inode) {
+    if (!grace.isOver()) {
+      if (!entityMayCountOpens(inode)) {
+        grace.deferOrphan(inode);
+      }
+    } else if (isOpenOrReserved(inode)) {
+      openOrphans.add(inode);
+    } else if (entityMayCountOpens(inode)) {
+      context.tellFile(inode, new FileCommand.Unlinked());
+    } else {
+      release(inode);
+    }
+  }
+
+  /** Deletes an orphan. If the change is refused, the reaper triggers a retry. */
+  private void release(long inode) {
+    changes.accept(
+        QueuedChange.<Done>reclaiming(
+            n -> isOpenOrReserved(inode) ? Result.ok(Done.DONE) : n.releaseOrphan(inode),
+            result -> {}));
+  }
+
+  /** Whether an unlinked file may be deleted, as far as the Volume knows. */
+  boolean mayDelete(long inode) {
+    return grace.isOver() && !isOpenOrReserved(inode);
+  }
+
+  /** Rechecks a remaining orphan, whose entity may have missed the unlink. */
+  void recheckOrphan(long inode) {
+    if (namespace.isOrphan(inode) && !grace.isDeferred(inode)) {
+      unlinked(inode);
+    }
+  }
+
+  // ---- File entities
+
+  /** Leaves a file to its entity, which is now involved and is notified of later events. */
+  void entityTakesOver(long inode) {
+    grace.forget(inode);
+  }
+
+  /** Records that these files' entities may count opens, so that an unlink consults them. */
+  private void markEntityCountsOpens(Set<Long> inodes) {
+    if (pendingEntityFlags.addAll(inodes)) {
+      changes.accept(
+          QueuedChange.<Done>reclaiming(
+              n -> {
+                inodes.forEach(n::markEntityCountsOpens);
+                return Result.ok(Done.DONE);
+              },
+              result -> {
+                if (result instanceof Result.Ok<Done>) {
+                  pendingEntityFlags.removeAll(inodes);
+                }
+              }));
+    }
+  }
+
+  private boolean entityMayCountOpens(long inode) {
+    return pendingEntityFlags.contains(inode) || namespace.entityCountsOpens(inode);
+  }
+
+  // ---- after a restart
+
+  /** Restores a client's opens. Completes when the File entities have counted their share. */
+  CompletionStage<Result<Done>> reopen(VolumeCommand.Reopen c) {
+    if (!c.incarnation().equals(incarnation)
+        || c.epoch() != clientSessionTable.epoch(c.session())) {
+      return CompletableFuture.completedFuture(staleIncarnation());
+    }
+    if (c.files().size() > VolumeCommand.MAX_REOPENED) {
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EINVAL, c.files().size() + " files at a time"));
+    }
+    CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    if (openCounts.acceptRound(c.session(), c.round())) {
+      for (OpenCount f : c.files()) {
+        all = all.thenCombine(reopen(f, c.session()), PartitionOpenFileTracker::both);
+      }
+    }
+    return all;
+  }
+
+  private static Result<Done> both(Result<Done> one, Result<Done> other) {
+    return one instanceof Result.Ok<Done> ? other : one;
+  }
+
+  /**
+   * Restores one file's opens. Those that an earlier Volume counted may now belong to the File
+   * entity, except for the ones already counted here.
+   */
+  private CompletionStage<Result<Done>> reopen(OpenCount open, ActorRef<SessionEvent> session) {
+    long inode = open.inode();
+    if (releasing.contains(inode)) {
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EAGAIN, "file " + inode + " is being deleted"));
+    }
+    if (namespace.describe(inode) instanceof Result.Ok<FileDescription>(FileDescription d)
+        && d.xlocs().isPresent()) {
+      // Locks are released on the last close that is counted here. The entity's duplicate counts
+      // remain until the session ends, and at worst delay the deletion of an orphan.
+      if (!entityMayCountOpens(inode) || open.locks()) {
+        openCounts.atLeast(inode, session, open.opens());
+        clientSessionTable.opened(inode, session);
+        if (open.locks()) {
+          locks.reopened(inode, session, open.shares());
+        }
+        if (d.attributes().nlink() == 0) {
+          openOrphans.add(inode);
+        }
+        return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+      }
+      int entityOpens = open.opens() - openCounts.opens(inode, session);
+      if (entityOpens > 0) {
+        grace.forget(inode);
+        CompletionStage<Result<Done>> reply =
+            context.askFile(inode, r -> new FileCommand.Reopened(session, entityOpens, r));
+        return reply.exceptionally(
+            e -> Result.failed(Errno.EAGAIN, "the entity of file " + inode + " does not answer"));
+      }
+    }
+    return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+  }
+
+  /** Ends the grace period. Clients that have not reported have no open files. */
+  void graceOver() {
+    grace.end();
+    locks.graceOver();
+    releaseDeferredOrphans();
+  }
+
+  /** Deletes, in batches, the files unlinked during the grace period. Open ones stay as orphans. */
+  private void releaseDeferredOrphans() {
+    List<Long> some = grace.firstDeferred(RELEASE_STEP);
+    if (some.isEmpty()) {
+      return;
+    }
+    List<Long> open = new ArrayList<>();
+    changes.accept(
+        QueuedChange.<Done>reclaiming(
+            n -> {
+              for (long inode : some) {
+                if (isOpenOrReserved(inode)) {
+                  open.add(inode);
+                } else if (grace.isDeferred(inode)) {
+                  n.releaseOrphan(inode);
+                }
+              }
+              return Result.ok(Done.DONE);
+            },
+            result -> {
+              if (result instanceof Result.Ok<Done>) {
+                some.forEach(grace::forget);
+                open.forEach(this::unlinked);
+                context.schedule(Duration.ZERO, this::releaseDeferredOrphans);
+              } else {
+                context.schedule(RETRY_DELAY, this::releaseDeferredOrphans);
+              }
+            }));
+  }
+
+  Set<ActorRef<SessionEvent>> openers() {
+    return openCounts.openers();
+  }
+}

@@ -1,0 +1,72 @@
+package io.troupe.mrc.volume;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The period after a Volume starts, in which clients notice the restart and report their open
+ * files. Until it ends, every file counts as possibly open, and none is deleted with its last link.
+ *
+ * <p>Most files unlinked in this period are not open. They are tracked here, so that their File
+ * entities need not be started.
+ */
+final class ReopenGracePeriod {
+  /** About 6 MB. Further files take the slower path through their entities. */
+  static final int MAX_TRACKED = 100_000;
+
+  private final Set<Long> deferredOrphans = new LinkedHashSet<>();
+
+  /** Files created since the start, for which no client has state to report. */
+  private final Set<Long> made = new HashSet<>();
+
+  private boolean over;
+
+  boolean isOver() {
+    return over;
+  }
+
+  void end() {
+    over = true;
+    made.clear();
+  }
+
+  void fileCreated(long inode) {
+    if (!over && made.size() < MAX_TRACKED) {
+      made.add(inode);
+    }
+  }
+
+  /** Whether no more reports are expected for this file. */
+  boolean isOverFor(long inode) {
+    return over || made.contains(inode);
+  }
+
+  /** Tracks an unlinked file whose entity has no state. */
+  void deferOrphan(long inode) {
+    if (!over && deferredOrphans.size() < MAX_TRACKED) {
+      deferredOrphans.add(inode);
+    }
+  }
+
+  boolean isDeferred(long inode) {
+    return deferredOrphans.contains(inode);
+  }
+
+  /** Stops tracking a file, because it is deleted or its entity may now have state. */
+  void forget(long inode) {
+    deferredOrphans.remove(inode);
+  }
+
+  /** Returns the oldest tracked orphans. */
+  List<Long> firstDeferred(int max) {
+    List<Long> some = new ArrayList<>(Math.min(max, deferredOrphans.size()));
+    for (Iterator<Long> i = deferredOrphans.iterator(); i.hasNext() && some.size() < max; ) {
+      some.add(i.next());
+    }
+    return some;
+  }
+}

@@ -1,0 +1,194 @@
+package io.troupe.mrc.file;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.Noted;
+import io.troupe.actors.file.ReplicasStatus;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.FileType;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.MoveStatus;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.ReplicaDescription;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.EntityProbes;
+import io.troupe.mrc.MrcNodeFixture;
+import io.troupe.mrc.placement.FreeSpacePlacement;
+import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.EntityIds;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the choice of a migration's target against scripted OSDs. */
+final class FileMigrationDriverTest {
+  private static final FileId FILE = new FileId(new VolumeId(new UUID(3, 3)), 7);
+  private static final OsdId SOURCE = new OsdId(new UUID(7, 1));
+  private static final OsdId LARGE = new OsdId(new UUID(7, 2));
+  private static final OsdId SMALL = new OsdId(new UUID(7, 3));
+  private static final MoveStatus NOTHING = new MoveStatus(Optional.empty(), false, 0);
+  private static final long SIZE = 3L << 30;
+
+  @TempDir static Path dir;
+  private static MrcNodeFixture node;
+  private static long views;
+
+  private EntityProbes entityProbes;
+  private FileMigrationDriver fileMigrationDriver;
+
+  @BeforeAll
+  static void start() {
+    node = MrcNodeFixture.start(dir);
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  @BeforeEach
+  void begin() {
+    entityProbes = new EntityProbes(node);
+    TruncateProtocol file =
+        new TruncateProtocol(FILE, entityProbes.entities(), Duration.ofSeconds(30));
+    fileMigrationDriver =
+        new FileMigrationDriver(file, DirViewCache.get(node.system()), new FreeSpacePlacement());
+  }
+
+  private static ServiceStatus osd(OsdId id, long freeBytes, boolean drains) {
+    Build build = new Build("1", Protocol.NEWEST, Instant.EPOCH);
+    ServiceRecord record =
+        new ServiceRecord(
+            id.node(),
+            List.of(Role.OSD),
+            "127.0.0.1:1",
+            Optional.empty(),
+            1L << 50,
+            freeBytes,
+            Optional.of(build));
+    return new ServiceStatus(record, true, 0, 0, drains, false);
+  }
+
+  private static void publishView(boolean drains, long roomy, long small) {
+    DirViewCache.get(node.system())
+        .publish(
+            new DirectoryView(
+                new ViewVersion(2, ++views),
+                List.of(
+                    osd(SOURCE, 1L << 40, drains),
+                    osd(LARGE, roomy, false),
+                    osd(SMALL, small, false)),
+                List.of(),
+                Optional.empty(),
+                Protocol.NEWEST));
+  }
+
+  private void describe(int view, OsdId at) {
+    FileTime t = FileTime.EPOCH;
+    entityProbes
+        .expectVolumeCommand(VolumeCommand.Describe.class)
+        .replyTo()
+        .tell(
+            Result.ok(
+                new FileDescription(
+                    new Attributes(
+                        FILE.inode(), FileType.REGULAR.bits() | 0644, 1, 0, 0, 0, SIZE, 0, t, t, t),
+                    Optional.of(
+                        new XLocSet(
+                            view,
+                            List.of(
+                                new ReplicaLocation(new StripingPolicy(4096, 1), List.of(at))))),
+                    Optional.empty())));
+  }
+
+  /** Expects a status query, or a request to start a migration, at an OSD. */
+  private void expectMove(OsdId osd, Optional<OsdId> to, MoveStatus answer) {
+    ShardingEnvelope<ReplicaCommand> asked = entityProbes.expectReplicaCommand();
+    assertThat(EntityIds.replica(asked.entityId()).osd()).isEqualTo(osd);
+    ReplicaCommand.Move move = (ReplicaCommand.Move) asked.message();
+    assertThat(move.to()).isEqualTo(to);
+    move.replyTo().tell(Result.ok(answer));
+  }
+
+  private CompletableFuture<Result<ReplicasStatus>> oneCopy() {
+    return fileMigrationDriver.migrateTo(1).toCompletableFuture();
+  }
+
+  @Test
+  void correctlyPlacedFileStays() {
+    publishView(false, 1L << 40, 1L << 40);
+    CompletableFuture<Result<ReplicasStatus>> answer = oneCopy();
+    describe(1, SOURCE);
+
+    assertThat(answer.join()).isEqualTo(Result.ok(new ReplicasStatus(1, 1, 0)));
+  }
+
+  @Test
+  void osdWithRedirectIsSkipped() {
+    publishView(true, 1L << 40, 1L << 33);
+    CompletableFuture<Result<ReplicasStatus>> answer = oneCopy();
+    describe(1, SOURCE);
+    expectMove(SOURCE, Optional.empty(), NOTHING);
+    expectMove(LARGE, Optional.empty(), new MoveStatus(Optional.of(SOURCE), true, 0));
+    expectMove(SMALL, Optional.empty(), NOTHING);
+    expectMove(SOURCE, Optional.of(SMALL), new MoveStatus(Optional.of(SMALL), false, 5));
+
+    assertThat(answer.join()).isEqualTo(Result.ok(new ReplicasStatus(1, 0, 5)));
+  }
+
+  @Test
+  void finishedMigrationIsRecordedAndRechecked() {
+    publishView(true, 1L << 40, 1L << 40);
+    CompletableFuture<Result<ReplicasStatus>> answer = oneCopy();
+    describe(4, SOURCE);
+    expectMove(SOURCE, Optional.empty(), new MoveStatus(Optional.of(SMALL), true, 5));
+    VolumeCommand.Relocate noted = entityProbes.expectVolumeCommand(VolumeCommand.Relocate.class);
+    assertThat(noted)
+        .isEqualTo(new VolumeCommand.Relocate(FILE.inode(), 4, SOURCE, SMALL, noted.replyTo()));
+    noted.replyTo().tell(Result.ok(new Noted(true)));
+    describe(5, SMALL);
+
+    assertThat(answer.join()).isEqualTo(Result.ok(new ReplicasStatus(1, 1, 5)));
+  }
+
+  @Test
+  void failsIfNoTargetHasSpace() {
+    publishView(true, 1L << 30, 1L << 30);
+    CompletableFuture<Result<ReplicasStatus>> answer = oneCopy();
+    describe(1, SOURCE);
+    expectMove(SOURCE, Optional.empty(), NOTHING);
+    // The file may be sparse.
+    ReplicaCommand.Describe d =
+        (ReplicaCommand.Describe) entityProbes.expectReplicaCommand().message();
+    d.replyTo().tell(Result.ok(new ReplicaDescription(0, 1, List.of(0L), 2L << 30)));
+
+    assertThat(answer.join())
+        .isEqualTo(Result.failed(Errno.ENOSPC, "no other OSD has 2048 MiB free for the file"));
+  }
+}

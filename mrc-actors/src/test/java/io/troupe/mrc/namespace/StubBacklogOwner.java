@@ -1,0 +1,31 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.delegation.Deferred;
+
+/** A holder that has claimed everything or nothing. */
+final class StubBacklogOwner implements BacklogOwner {
+  private final boolean hasClaims;
+  private boolean isEvicted;
+
+  StubBacklogOwner(boolean hasClaims) {
+    this.hasClaims = hasClaims;
+  }
+
+  @Override
+  public boolean isEvicted() {
+    return isEvicted;
+  }
+
+  @Override
+  public boolean hasClaim(long inode) {
+    return hasClaims;
+  }
+
+  @Override
+  public void evict() {
+    isEvicted = true;
+  }
+
+  @Override
+  public void applied(Deferred change) {}
+}

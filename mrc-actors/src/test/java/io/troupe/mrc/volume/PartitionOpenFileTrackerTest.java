@@ -1,0 +1,476 @@
+package io.troupe.mrc.volume;
+
+import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
+import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.delegation.Term;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.file.Noted;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.VolumeUsage;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.MrcNodeFixture;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests open counts and the deletion of unlinked files. */
+final class PartitionOpenFileTrackerTest {
+  private static final int MAX_OPENS = 3;
+  private static final long HOLDER = 7;
+  private static final MrcSettings SETTINGS =
+      VolumeEntityFixture.settings(80, MAX_OPENS, MetadataDurability.ALWAYS);
+  private static final Result<Done> DONE = Result.ok(Done.DONE);
+
+  @TempDir static Path dir;
+  private static MrcNodeFixture node;
+
+  private VolumeEntityFixture volume;
+  private OpenFileDriver clients;
+
+  @BeforeAll
+  static void start() {
+    node = MrcNodeFixture.start(dir, "lsm-journal.query-index = off");
+    node.online(VolumeEntityFixture.OSD);
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  @BeforeEach
+  void spawn() {
+    volume = VolumeEntityFixture.serving(node, SETTINGS);
+    clients = new OpenFileDriver(volume);
+  }
+
+  @AfterEach
+  void kill() {
+    volume.close();
+  }
+
+  @Test
+  void orphanIsDeletedOnLastClose() {
+    TestProbe<SessionEvent> session = node.probe();
+    TestProbe<SessionEvent> other = node.probe();
+    long a = clients.createAndOpen("a", session);
+    clients.open(a, session);
+    clients.open(a, other);
+
+    clients.unlink("a");
+
+    clients.close(a, other);
+    clients.close(a, session);
+    // A release request from a caller that does not know of the open.
+    volume.<Done>assertRefused(Errno.EAGAIN, r -> new VolumeCommand.ReleaseOrphan(a, r));
+    clients.assertDeletedOnClose(a, session);
+    volume.probes().file.expectNoMessage(Duration.ZERO);
+  }
+
+  @Test
+  void aHolderLearnsWhetherAnotherClientHasTheFileOpen() {
+    TestProbe<SessionEvent> own = node.probe();
+    TestProbe<SessionEvent> other = node.probe();
+    volume.endGracePeriod();
+    long a = clients.createAndOpen("a", other);
+    volume.<Term>askOk(
+        r ->
+            new VolumeCommand.RenewTerm(HOLDER, 1, own.ref(), 100, List.of(), List.of(), false, r));
+    assertThat(describedToHolder(a).hasNoOtherOpener()).isFalse();
+
+    clients.open(a, own);
+    assertThat(describedToHolder(a).hasNoOtherOpener()).isFalse();
+
+    clients.close(a, other);
+    assertThat(describedToHolder(a).hasNoOtherOpener()).isTrue();
+  }
+
+  private FileDescription describedToHolder(long inode) {
+    return volume.askOk(r -> new VolumeCommand.Held(HOLDER, new VolumeCommand.Describe(inode, r)));
+  }
+
+  @Test
+  void tmpfileIsDeletedOnLastClose() {
+    TestProbe<SessionEvent> session = node.probe();
+
+    long a = clients.createAndOpen(Name.NONE.toString(), session);
+
+    clients.assertOrphan(a);
+    clients.assertDeletedOnClose(a, session);
+  }
+
+  @Test
+  void tmpfileCanBeLinkedButUnlinkedFileCannot() {
+    TestProbe<SessionEvent> session = node.probe();
+    long a = clients.createAndOpen(Name.NONE.toString(), session);
+
+    Attributes named = volume.askOk(r -> new VolumeCommand.Link(a, ROOT, Name.of("a"), r));
+    assertThat(named.nlink()).isEqualTo(1);
+    clients.close(a, session);
+    assertThat(volume.lookup("a").orThrow().inode()).isEqualTo(a);
+
+    clients.open(a, session);
+    clients.unlink("a");
+    volume.<Attributes>assertRefused(
+        Errno.ENOENT, r -> new VolumeCommand.Link(a, ROOT, Name.of("b"), r));
+    clients.assertDeletedOnClose(a, session);
+  }
+
+  @Test
+  void migrationSourceIsNeededWhileFileIsOpen() {
+    TestProbe<SessionEvent> session = node.probe();
+    long a = clients.createAndOpen("a", session);
+    XLocSet before = located(a);
+    OsdId from = before.first().osds().getFirst();
+    OsdId to = OsdId.ofSet(7);
+
+    assertThat(
+            volume.<Noted>askOk(r -> new VolumeCommand.Relocate(a, before.version(), from, to, r)))
+        .isEqualTo(new Noted(true));
+    assertThat(located(a)).isEqualTo(before.moved(from, to));
+    clients.close(a, session);
+    assertThat(
+            volume.<Noted>askOk(r -> new VolumeCommand.Relocate(a, before.version(), from, to, r)))
+        .isEqualTo(new Noted(false));
+    assertThat(located(a)).isEqualTo(before.moved(from, to));
+
+    clients.unlink("a");
+    volume.<Noted>assertRefused(
+        Errno.ENOENT, r -> new VolumeCommand.Relocate(a, before.version(), from, to, r));
+    volume.<Noted>assertRefused(Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, 9, to, from, r));
+  }
+
+  @Test
+  void staleMigrationNoticeChangesNothing() {
+    long a = clients.createAndOpen("a", node.probe());
+    XLocSet before = located(a);
+    int view = before.version();
+    OsdId home = before.first().osds().getFirst();
+    OsdId other = OsdId.ofSet(7);
+    volume.<Noted>askOk(r -> new VolumeCommand.Relocate(a, view, home, other, r));
+    volume.<Noted>askOk(r -> new VolumeCommand.Relocate(a, view + 1, other, home, r));
+
+    volume.<Noted>assertRefused(
+        Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, view, home, other, r));
+
+    assertThat(located(a).first().osds()).containsExactly(home);
+  }
+
+  private XLocSet located(long inode) {
+    return volume
+        .<FileDescription>askOk(r -> new VolumeCommand.Describe(inode, r))
+        .xlocs()
+        .orElseThrow();
+  }
+
+  @Test
+  void aCloseThatIsRepeatedCountsOnce() {
+    TestProbe<SessionEvent> session = node.probe();
+    long a = clients.createAndOpen("a", session);
+    clients.open(a, session);
+    clients.open(a, session);
+    clients.unlink("a");
+    clients.numberOfLastClose(2);
+
+    clients.close(2, a, session);
+    clients.close(1, a, session); // overtaken
+    clients.close(2, a, session);
+    clients.close(1, a, session);
+
+    clients.assertDeletedOnClose(a, session);
+  }
+
+  @Test
+  void closeForEarlierIncarnationIsRefused() {
+    TestProbe<SessionEvent> session = node.probe();
+    long a = clients.createAndOpen("a", session);
+    Incarnation first = volume.askOk(VolumeCommand.GetIncarnation::new);
+    volume.restart();
+
+    volume.<Done>assertRefused(
+        Errno.ESTALE, r -> new VolumeCommand.CloseFiles(first, 1, List.of(a), session.ref(), r));
+  }
+
+  @Test
+  void orphanCanBeOpenedUntilDeleted() {
+    TestProbe<SessionEvent> session = node.probe();
+    TestProbe<SessionEvent> other = node.probe();
+    long a = clients.createAndOpen("a", session);
+    clients.unlink("a");
+
+    clients.open(a, other);
+    clients.close(a, session);
+
+    clients.assertDeletedOnClose(a, other);
+  }
+
+  @Test
+  void openDoesNotWaitForPendingTruncate() {
+    TestProbe<SessionEvent> session = node.probe();
+    long a = volume.file("a");
+    beginTruncate(a);
+
+    FileDescription opened = volume.askOk(r -> new VolumeCommand.OpenFile(a, session.ref(), r));
+
+    assertThat(opened.truncatePending()).isTrue();
+    volume.probes().file.expectNoMessage(Duration.ZERO);
+  }
+
+  @Test
+  void openDuringExtensionSeesPendingTruncate() {
+    long a = volume.file("a");
+    TestProbe<SessionEvent> session = node.probe();
+    TestProbe<Result<FileDescription>> begun = node.probe();
+    TestProbe<Result<FileDescription>> opened = node.probe();
+
+    volume.tell(new VolumeCommand.BeginTruncate(a, 5, Optional.empty(), 0, begun.ref()));
+    volume.tell(new VolumeCommand.OpenFile(a, session.ref(), opened.ref()));
+
+    Optional<PendingCut> cut = Optional.of(new PendingCut(1, 0));
+    assertThat(begun.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().pendingCut()).isEqualTo(cut);
+    assertThat(opened.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().pendingCut()).isEqualTo(cut);
+
+    volume.tell(new VolumeCommand.BeginTruncate(a, 9, Optional.empty(), 0, begun.ref()));
+    assertThat(begun.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().attributes().sizeBytes())
+        .isEqualTo(9);
+  }
+
+  @Test
+  void staleSizeReportTriggersPendingTruncate() {
+    long a = volume.file("a");
+    beginTruncate(a);
+
+    volume.<Attributes>assertRefused(
+        Errno.EAGAIN, r -> new VolumeCommand.ReportSize(a, 0, 900, FileTime.EPOCH, false, r));
+
+    volume.probes().expectFileCommand(FileCommand.FinishCut.class);
+  }
+
+  private void beginTruncate(long inode) {
+    TestProbe<SessionEvent> session = node.probe();
+    volume.<FileDescription>askOk(
+        r -> new VolumeCommand.BeginTruncate(inode, 5, Optional.of(session.ref()), 0, r));
+  }
+
+  @Test
+  void fileEntityCountsOpensBeyondLimit() {
+    TestProbe<SessionEvent> session = node.probe();
+    long a = clients.createAndOpen("a", session);
+    clients.open(a, session);
+    clients.open(a, session);
+
+    volume.tell(
+        new VolumeCommand.OpenFile(a, session.ref(), node.<Result<FileDescription>>probe().ref()));
+    volume.probes().expectFileCommand(FileCommand.Open.class);
+    TestProbe<Result<CreatedFile>> creates = node.probe();
+    volume.tell(
+        new VolumeCommand.CreateFile(
+            ROOT,
+            Name.of("b"),
+            0644,
+            Caller.ROOT,
+            false,
+            Optional.of(session.ref()),
+            creates.ref()));
+    FileCommand.Open counted = volume.probes().expectFileCommand(FileCommand.Open.class);
+    assertThat(counted.session()).isEqualTo(session.ref());
+    creates.expectNoMessage(Duration.ZERO);
+    long b = volume.lookup("b").orThrow().inode();
+    counted.replyTo().tell(volume.ask(r -> new VolumeCommand.Describe(b, r)));
+    creates.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
+
+    clients.close(a, session);
+    clients.open(b, session);
+    volume.probes().file.expectNoMessage(Duration.ZERO);
+  }
+
+  @Test
+  void theOpensOfASessionEndWithIt() {
+    TestProbe<SessionEvent> session = node.probe();
+    long a = clients.createAndOpen("a", session);
+    clients.open(a, session);
+    clients.unlink("a");
+    clients.assertOrphan(a);
+
+    session.stop();
+
+    volume.expectDelete();
+    assertFailed(Errno.ENOENT, volume.attributes(a));
+  }
+
+  @Test
+  void onlyRegularFilesAreCounted() {
+    TestProbe<SessionEvent> session = node.probe();
+    for (int i = 0; i < MAX_OPENS + 1; i++) {
+      FileDescription root = volume.askOk(r -> new VolumeCommand.OpenFile(ROOT, session.ref(), r));
+      assertThat(root.xlocs()).isEmpty();
+    }
+    volume.probes().file.expectNoMessage(Duration.ZERO);
+  }
+
+  @Test
+  void closedFileIsDeletedWithLastLink() {
+    TestProbe<SessionEvent> session = node.probe();
+    long a = clients.createAndOpen("a", session);
+    clients.close(a, session);
+    int before = volume.events();
+
+    clients.unlink("a");
+
+    volume.expectDelete().replyTo().tell(DONE);
+    volume.<Attributes>assertRefused(Errno.ENOENT, r -> new VolumeCommand.GetAttributes(a, r));
+    assertThat(volume.<VolumeUsage>askOk(VolumeCommand.GetUsage::new).inodes()).isEqualTo(1);
+    volume.probes().file.expectNoMessage(Duration.ZERO);
+    volume.destroy();
+    assertThat(volume.events() - before).as("commits").isLessThanOrEqualTo(5);
+  }
+
+  @Test
+  void replacedFileIsDeletedImmediately() {
+    long a = volume.file("a");
+    long b = volume.file("b");
+
+    volume.<Done>askOk(
+        r ->
+            new VolumeCommand.Rename(
+                ROOT, Name.of("a"), ROOT, Name.of("b"), RenameMode.REPLACE, r));
+
+    volume.expectDelete();
+    volume.<Attributes>assertRefused(Errno.ENOENT, r -> new VolumeCommand.GetAttributes(b, r));
+    assertThat(volume.lookup("b").orThrow().inode()).isEqualTo(a);
+    volume.probes().file.expectNoMessage(Duration.ZERO);
+  }
+
+  /** All requests wait for the lease, and then form one batch. */
+  @Test
+  void aFileThatIsOpenedAndUnlinkedInOneBatchStays() {
+    volume.close();
+    volume = VolumeEntityFixture.waiting(node, SETTINGS);
+    clients = new OpenFileDriver(volume);
+    TestProbe<Result<CreatedFile>> creates = node.probe();
+    TestProbe<Result<Done>> others = node.probe();
+    TestProbe<SessionEvent> session = node.probe();
+    volume.tell(new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, others.ref()));
+    volume.tell(
+        new VolumeCommand.CreateFile(
+            ROOT,
+            Name.of("a"),
+            0644,
+            Caller.ROOT,
+            false,
+            Optional.of(session.ref()),
+            creates.ref()));
+    volume.tell(new VolumeCommand.Unlink(ROOT, Name.of("a"), others.ref()));
+
+    volume.grantLease();
+
+    long a = creates.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().file().attributes().inode();
+    others.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
+    others.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
+    clients.assertDeletedOnClose(a, session);
+  }
+
+  /**
+   * The open arrives while the unlink is being persisted, and must not succeed on a deleted file.
+   */
+  @Test
+  void openWaitsForDeletionInFlight() {
+    for (int i = 0; i < 20; i++) {
+      long a = volume.file("a" + i);
+      TestProbe<Result<Done>> unlinked = node.probe();
+      TestProbe<Result<FileDescription>> opened = node.probe();
+      volume.tell(new VolumeCommand.Unlink(ROOT, Name.of("a" + i), unlinked.ref()));
+      volume.tell(new VolumeCommand.OpenFile(a, node.<SessionEvent>probe().ref(), opened.ref()));
+
+      unlinked.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
+      assertFailed(Errno.ENOENT, opened.receiveMessage(MrcNodeFixture.TIMEOUT));
+    }
+    volume.probes().file.expectNoMessage(Duration.ZERO);
+  }
+
+  @Test
+  void unlinkConsultsEntityThatMayCountOpens() {
+    TestProbe<SessionEvent> session = node.probe();
+    long a = volume.file("a");
+    long b = clients.createAndOpen("b", session);
+    clients.open(b, session);
+    clients.open(b, session);
+    volume.tell(
+        new VolumeCommand.OpenFile(a, session.ref(), node.<Result<FileDescription>>probe().ref()));
+    volume.probes().expectFileCommand(FileCommand.Open.class);
+    volume.restart(); // the File entity survives this
+    volume.endGracePeriod();
+
+    clients.unlink("a");
+    volume.probes().expectFileCommand(FileCommand.Unlinked.class);
+    volume.<Done>askOk(r -> new VolumeCommand.ReleaseOrphan(a, r));
+
+    volume.expectDelete();
+  }
+
+  @Test
+  void fileWithPendingTruncateIsDeletedWithLastLink() {
+    long a = volume.file("a");
+    beginTruncate(a);
+
+    clients.unlink("a");
+
+    volume.expectDelete();
+  }
+
+  @Test
+  void deletesAreRetriedAcrossRestarts() {
+    TestProbe<SessionEvent> session = node.probe();
+    long a = clients.createAndOpen("a", session);
+    clients.unlink("a");
+    clients.assertDeletedOnClose(a, session);
+
+    volume.restart();
+    volume.expectDelete().replyTo().tell(Result.failed(Errno.EIO, "disk"));
+    volume.restart();
+    volume.expectDelete().replyTo().tell(DONE);
+
+    // The garbage record is gone: the volume can be removed, and a third start sends no delete.
+    volume.destroy();
+    volume.restart();
+    volume.probes().replicas.expectNoMessage(Duration.ofMillis(20));
+  }
+
+  @Test
+  void unreportedOrphanIsDeletedAfterRestart() {
+    long a = clients.createAndOpen("a", node.probe());
+    clients.unlink("a");
+    volume.restart();
+    clients.assertOrphan(a);
+
+    volume.endGracePeriod();
+
+    volume.expectDelete();
+    assertFailed(Errno.ENOENT, volume.attributes(a));
+  }
+}

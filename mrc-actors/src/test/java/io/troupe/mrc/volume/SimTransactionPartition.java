@@ -1,0 +1,301 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.mrc.namespace.BatchOverlay;
+import io.troupe.mrc.namespace.InMemoryMetadataRecords;
+import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.PartitionTableReader;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * One MRC with one of the volume's partitions: the real {@link PartitionServer} over in-memory
+ * records. Its disk can hang or fill up, but loses no acknowledged write.
+ */
+final class SimTransactionPartition {
+  static final VolumeId VOLUME = new VolumeId(new UUID(7, 7));
+  private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
+  private static final XLocSet XLOCS =
+      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
+  private static final int TICK = 1_000;
+  private static final MrcSettings SETTINGS =
+      new MrcSettings(
+          256,
+          10_000,
+          100,
+          2,
+          Duration.ofSeconds(10),
+          Duration.ofSeconds(3),
+          Duration.ofSeconds(5),
+          10,
+          10);
+
+  private final CrossPartitionSim sim;
+  final PartitionId id;
+  final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
+  final NamespaceReader namespace;
+
+  /** The current process, which ends with a crash. */
+  MrcProcess process;
+
+  boolean up = true;
+
+  long diskHungUntil;
+
+  /** The time until which the disk is full. */
+  long fullUntil;
+
+  SimTransactionPartition(CrossPartitionSim sim, int number) {
+    this.sim = sim;
+    this.id = new PartitionId(VOLUME, number);
+    this.namespace = new NamespaceReader(id, records);
+    BatchOverlay overlay = new BatchOverlay(records);
+    new NamespaceWriter(id, overlay, new FileTime(sim.now(), 0), inode -> Result.ok(XLOCS))
+        .initialize(new VolumePolicy(STRIPING, 0755, 0, 0))
+        .orThrow();
+    records.commit(overlay);
+    this.process = new MrcProcess();
+  }
+
+  /** Crashes the process. The batch in flight is either lost or committed, without a reply. */
+  void crash() {
+    up = false;
+    process.end();
+  }
+
+  void restart() {
+    up = true;
+    process = new MrcProcess();
+    process.tick();
+  }
+
+  @Override
+  public String toString() {
+    return id
+        + " has promised "
+        + namespace.preparedTransactions(Optional.empty(), 10)
+        + " and decided "
+        + namespace.decisions(10);
+  }
+
+  boolean hasTransactions() {
+    return !records.table(NamespaceTable.HOLD).isEmpty()
+        || !records.table(NamespaceTable.INTENT).isEmpty()
+        || !records.table(NamespaceTable.DECISION).isEmpty();
+  }
+
+  final class MrcProcess implements PartitionContext, ChangeBatcher.CommitSink {
+    private final CommitOrderRecorder outcomes = new CommitOrderRecorder(records);
+    private final PartitionServer server =
+        new PartitionServer(
+            id,
+            SETTINGS,
+            outcomes,
+            (inode, replicas) -> Result.ok(XLOCS),
+            sim::place,
+            new PermanentLeadershipStub(),
+            new SimClock(),
+            new Incarnation(new Epoch(1), sim.random.nextLong()),
+            this,
+            this);
+    private Optional<CommitOrderRecorder.Batch> inFlight = Optional.empty();
+    private long written;
+    private boolean over;
+
+    MrcProcess() {
+      server.batches().recovered(0);
+      server.opens().graceOver();
+    }
+
+    void end() {
+      over = true;
+      if (sim.random.nextBoolean()) {
+        inFlight.ifPresent(o -> sim.commit(SimTransactionPartition.this, o));
+      }
+    }
+
+    void tick() {
+      server.tick();
+      schedule(Duration.ofMillis(TICK), this::tick);
+    }
+
+    void ask(VolumeCommand.Asked command) {
+      server.handle(command);
+    }
+
+    // ---- the disk
+
+    @Override
+    public void commit(VolumeEvent event) {
+      CommitOrderRecorder.Batch batch = outcomes.batch(event.changes());
+      batch.outcomes().keySet().forEach(sim::decided);
+      inFlight = Optional.of(batch);
+      boolean fails = sim.chance(0.01);
+      schedule(
+          Duration.ofMillis(1 + sim.random.nextInt(4) + Math.max(0, diskHungUntil - sim.now())),
+          () -> {
+            if (fails) {
+              server.batches().failed();
+              schedule(Duration.ofMillis(sim.random.nextInt(200)), () -> recover(batch));
+            } else {
+              write(batch);
+              server.batches().committed();
+            }
+          });
+    }
+
+    private void write(CommitOrderRecorder.Batch batch) {
+      inFlight = Optional.empty();
+      written++;
+      sim.commit(SimTransactionPartition.this, batch);
+    }
+
+    /** Resolves a failed persist: one that only timed out is written, and any other is not. */
+    private void recover(CommitOrderRecorder.Batch batch) {
+      if (sim.random.nextBoolean()) {
+        write(batch);
+      }
+      inFlight = Optional.empty();
+      server.batches().recovered(written);
+    }
+
+    @Override
+    public DiskSpaceStatus diskSpace() {
+      if (sim.now() < fullUntil) {
+        sim.full();
+        return DiskSpaceStatus.NONE;
+      }
+      return DiskSpaceStatus.THERE;
+    }
+
+    @Override
+    public void transactionLocksChanged() {}
+
+    @Override
+    public void discarded(List<PartitionTableReader.DeletedFile> files) {}
+
+    // ---- partition context
+
+    @Override
+    public <T> void ask(
+        int partition,
+        Function<ActorRef<Result<T>>, VolumeCommand.Asked> command,
+        Consumer<Result<T>> answer) {
+      sim.ask(
+          partition,
+          command,
+          result -> {
+            if (!over) {
+              answer.accept(result);
+            }
+          });
+    }
+
+    @Override
+    public void forward(PartitionId other, VolumeCommand.Read read) {
+      sim.send(other.number(), read);
+    }
+
+    @Override
+    public CompletionStage<Result<List<Attributes>>> attributes(
+        PartitionId other, List<Long> inodes) {
+      CompletableFuture<Result<List<Attributes>>> answer = new CompletableFuture<>();
+      this.<List<Attributes>>ask(
+          other.number(), r -> new VolumeCommand.FollowAll(inodes, r), answer::complete);
+      return answer;
+    }
+
+    @Override
+    public long nanos() {
+      return sim.now() * 1_000_000;
+    }
+
+    @Override
+    public void schedule(Duration pause, Runnable action) {
+      sim.after(
+          (int) pause.toMillis(),
+          () -> {
+            if (!over) {
+              action.run();
+            }
+          });
+    }
+
+    @Override
+    public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
+      throw new AssertionError("no client sets a size mark");
+    }
+
+    @Override
+    public long random() {
+      return sim.random.nextLong();
+    }
+
+    @Override
+    public void watch(ActorRef<SessionEvent> session) {}
+
+    @Override
+    public void unwatch(ActorRef<SessionEvent> session) {}
+
+    @Override
+    public void tellFile(long inode, FileCommand command) {
+      throw new AssertionError("nobody opens file " + inode);
+    }
+
+    @Override
+    public <T> CompletionStage<Result<T>> askFile(
+        long inode, Function<ActorRef<Result<T>>, FileCommand> command) {
+      throw new AssertionError("nobody opens file " + inode);
+    }
+
+    @Override
+    public <T> ActorRef<T> ignoreRef() {
+      return SimActorRefs.to(message -> {});
+    }
+  }
+
+  private final class SimClock extends Clock {
+    @Override
+    public ZoneId getZone() {
+      return ZoneOffset.UTC;
+    }
+
+    @Override
+    public Clock withZone(ZoneId zone) {
+      return this;
+    }
+
+    @Override
+    public Instant instant() {
+      return Instant.ofEpochMilli(sim.now());
+    }
+  }
+}

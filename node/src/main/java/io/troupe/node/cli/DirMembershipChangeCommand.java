@@ -1,0 +1,99 @@
+package io.troupe.node.cli;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.PartitionChange;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe directory move|add|remove|replace}. */
+abstract class DirMembershipChangeCommand extends MembershipChangeCommand {
+  @ParentCommand private @Nullable DirMembershipCommand parent;
+
+  @Override
+  CommonOptions common() {
+    return DirMembershipCommand.of(parent);
+  }
+
+  @Override
+  String targetName() {
+    return "the directory";
+  }
+
+  @Override
+  void submit(CliConnection troupe, PartitionChange change) throws InterruptedException {
+    troupe.awaitWithRetry(() -> troupe.client().changeKeepers(change));
+  }
+
+  @Override
+  State fetchState(CliConnection troupe) throws InterruptedException {
+    DirMemberTable table = DirMemberTable.of(troupe);
+    return new State(List.of(table.membership()), table.text());
+  }
+
+  private abstract static class SingleNodeCommand extends DirMembershipChangeCommand {
+    @Parameters(
+        paramLabel = "NODE",
+        description = "the node's UUID, a prefix of the UUID, or its address")
+    String node = "";
+  }
+
+  @Command(
+      name = "move",
+      description = "Make another member the master of the DIR.",
+      mixinStandardHelpOptions = true)
+  static final class Move extends SingleNodeCommand {
+    @Override
+    RequestedGroupChange requestedChange(DirectoryView view) {
+      return RequestedGroupChange.move(view, node);
+    }
+  }
+
+  @Command(
+      name = "add",
+      description = "Add a node to the members of the DIR.",
+      mixinStandardHelpOptions = true)
+  static final class Add extends SingleNodeCommand {
+    @Override
+    RequestedGroupChange requestedChange(DirectoryView view) {
+      return RequestedGroupChange.add(view, node);
+    }
+  }
+
+  @Command(
+      name = "remove",
+      description = "Remove a member of the DIR. The last member cannot be removed.",
+      mixinStandardHelpOptions = true)
+  static final class Remove extends SingleNodeCommand {
+    @Override
+    RequestedGroupChange requestedChange(DirectoryView view) {
+      return RequestedGroupChange.remove(view, node);
+    }
+  }
+
+  @Command(
+      name = "replace",
+      description = "Replace a member of the DIR with another node. The old member may be offline.",
+      mixinStandardHelpOptions = true)
+  static final class Replace extends DirMembershipChangeCommand {
+    @Parameters(
+        index = "0",
+        paramLabel = "OLD",
+        description = "the member to replace: its UUID, a prefix of the UUID, or its address")
+    private String old = "";
+
+    @Parameters(
+        index = "1",
+        paramLabel = "NEW",
+        description =
+            "a running node with role dir: its UUID, a prefix of the UUID, or its address")
+    private String by = "";
+
+    @Override
+    RequestedGroupChange requestedChange(DirectoryView view) {
+      return RequestedGroupChange.replace(view, old, by);
+    }
+  }
+}

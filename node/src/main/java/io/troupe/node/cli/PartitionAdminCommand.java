@@ -1,0 +1,34 @@
+package io.troupe.node.cli;
+
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code troupe partition}: shows and changes which MRCs store a volume's metadata. */
+@Command(
+    name = "partition",
+    description = "Show and change which MRCs store each volume's metadata.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      PartitionListCommand.class,
+      PartitionChangeCommand.Move.class,
+      PartitionChangeCommand.Add.class,
+      PartitionChangeCommand.Remove.class,
+      PartitionChangeCommand.Replace.class
+    })
+final class PartitionAdminCommand implements Runnable {
+  @ParentCommand private @Nullable TroupeCommand parent;
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  /** Returns the common options for a subcommand of this command. */
+  static CommonOptions of(@Nullable PartitionAdminCommand partition) {
+    return TroupeCommand.of(partition == null ? null : partition.parent);
+  }
+
+  @Override
+  public void run() {
+    spec.commandLine().usage(System.out);
+  }
+}

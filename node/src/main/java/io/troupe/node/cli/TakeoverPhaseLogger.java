@@ -1,0 +1,40 @@
+package io.troupe.node.cli;
+
+import io.troupe.fuse.takeover.TakeoverAttempt;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs how long each phase of a takeover took, and the total since the crash or the remount began.
+ */
+final class TakeoverPhaseLogger {
+  private static final Logger LOG = LoggerFactory.getLogger(TakeoverPhaseLogger.class);
+
+  private final int attempt;
+  private final long beginNanos;
+  private long lastMillis;
+
+  TakeoverPhaseLogger(Optional<TakeoverAttempt> attempt) throws IOException {
+    this.attempt = attempt.map(TakeoverAttempt::number).orElse(1);
+    Duration uptime = Duration.ofMillis(ManagementFactory.getRuntimeMXBean().getUptime());
+    Duration total = attempt.isPresent() ? attempt.get().sinceCrash() : uptime;
+    this.beginNanos = System.nanoTime() - total.toNanos();
+    this.lastMillis = total.minus(uptime).toMillis();
+  }
+
+  void finished(String phase) {
+    long total = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
+    LOG.info(
+        "event=takeover attempt={} phase={} took={}ms total={}ms",
+        attempt,
+        phase,
+        total - lastMillis,
+        total);
+    lastMillis = total;
+  }
+}

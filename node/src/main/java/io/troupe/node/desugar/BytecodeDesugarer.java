@@ -1,0 +1,93 @@
+package io.troupe.node.desugar;
+
+import java.io.IOException;
+import java.lang.classfile.Attributes;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassHierarchyResolver;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.attribute.NestMembersAttribute;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.constant.ClassDesc;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Rewrites Troupe's own classes in a jar, in place. Libraries stay as they are. */
+public final class BytecodeDesugarer {
+  private BytecodeDesugarer() {}
+
+  /** Takes the path of the jar, which must also be on the class path. */
+  public static void main(String[] args) throws IOException {
+    try (FileSystem jar = FileSystems.newFileSystem(Path.of(args[0]))) {
+      Map<String, byte[]> classes = new TreeMap<>();
+      try (Stream<Path> files = Files.walk(jar.getPath("io/troupe"))) {
+        for (Path file : files.filter(f -> f.toString().endsWith(".class")).toList()) {
+          classes.put(file.toString(), Files.readAllBytes(file));
+        }
+      }
+      for (Map.Entry<String, byte[]> changed : rewrite(classes).entrySet()) {
+        Files.write(jar.getPath(changed.getKey()), changed.getValue());
+      }
+    }
+  }
+
+  /**
+   * Returns the changed and the new class files.
+   *
+   * @param classes class files by path, with the nest host of each
+   */
+  static Map<String, byte[]> rewrite(Map<String, byte[]> classes) {
+    ClassFile format =
+        ClassFile.of(
+            ClassFile.ClassHierarchyResolverOption.of(
+                ClassHierarchyResolver.ofResourceParsing(BytecodeDesugarer.class.getClassLoader())
+                    .cached()));
+    Map<String, byte[]> changed = new TreeMap<>();
+    Map<String, List<ClassDesc>> newNestMembers = new HashMap<>();
+    classes.forEach(
+        (path, bytes) -> {
+          InvokeDynamicRewriter rewriter = new InvokeDynamicRewriter(format.parse(bytes));
+          rewriter.rewrite(format).ifPresent(rewritten -> changed.put(path, rewritten));
+          for (LambdaClassGenerator lambda : rewriter.lambdas()) {
+            changed.put(pathOf(lambda.name()), lambda.build(format));
+            newNestMembers
+                .computeIfAbsent(pathOf(lambda.nestHost()), host -> new ArrayList<>())
+                .add(lambda.name());
+          }
+        });
+    newNestMembers.forEach(
+        (path, members) -> {
+          byte[] host = Objects.requireNonNull(changed.getOrDefault(path, classes.get(path)), path);
+          changed.put(path, withNestMembers(format, format.parse(host), members));
+        });
+    return changed;
+  }
+
+  /** A lambda's class calls a private method, so it has to be in that method's nest. */
+  private static byte[] withNestMembers(ClassFile format, ClassModel host, List<ClassDesc> more) {
+    Stream<ClassDesc> known =
+        host.findAttribute(Attributes.nestMembers()).stream()
+            .flatMap(members -> members.nestMembers().stream())
+            .map(ClassEntry::asSymbol);
+    NestMembersAttribute all =
+        NestMembersAttribute.ofSymbols(Stream.concat(known, more.stream()).toList());
+    return format.transformClass(
+        host,
+        ClassTransform.dropping(NestMembersAttribute.class::isInstance)
+            .andThen(ClassTransform.endHandler(builder -> builder.with(all))));
+  }
+
+  private static String pathOf(ClassDesc type) {
+    String descriptor = type.descriptorString();
+    return descriptor.substring(1, descriptor.length() - 1) + ".class";
+  }
+}

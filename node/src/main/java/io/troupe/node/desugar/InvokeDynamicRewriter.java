@@ -1,0 +1,115 @@
+package io.troupe.node.desugar;
+
+import static java.lang.classfile.ClassFile.ACC_INTERFACE;
+import static java.lang.classfile.ClassFile.ACC_PRIVATE;
+import static java.lang.classfile.ClassFile.ACC_STATIC;
+import static java.lang.classfile.ClassFile.ACC_SYNTHETIC;
+
+import java.lang.classfile.Attributes;
+import java.lang.classfile.ClassBuilder;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.constant.MethodTypeDesc;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Replaces the {@code invokedynamic} instructions of one class, each with a call of a static method
+ * that has the same type. An instruction of any other form is left to the JVM.
+ */
+final class InvokeDynamicRewriter {
+  private record AddedMethod(String name, MethodTypeDesc type, Consumer<CodeBuilder> body) {}
+
+  private final ClassModel model;
+  private final ClassDesc self;
+  private final List<LambdaClassGenerator> lambdas = new ArrayList<>();
+  private final List<AddedMethod> methods = new ArrayList<>();
+
+  InvokeDynamicRewriter(ClassModel model) {
+    this.model = model;
+    this.self = model.thisClass().asSymbol();
+  }
+
+  /** Returns the new class file; empty if there is nothing to replace. */
+  Optional<byte[]> rewrite(ClassFile format) {
+    if (model.constantPool().bootstrapMethodCount() == 0) {
+      return Optional.empty();
+    }
+    byte[] rewritten =
+        format.transformClass(
+            model,
+            ClassTransform.transformingMethodBodies(
+                    InvokeDynamicRewriter::hasDynamicCalls, this::copy)
+                .andThen(ClassTransform.endHandler(this::addMethods)));
+    return lambdas.isEmpty() && methods.isEmpty() ? Optional.empty() : Optional.of(rewritten);
+  }
+
+  /** The classes that the rewritten code refers to. */
+  List<LambdaClassGenerator> lambdas() {
+    return lambdas;
+  }
+
+  private static boolean hasDynamicCalls(MethodModel method) {
+    return method.code().stream()
+        .flatMap(code -> code.elementStream())
+        .anyMatch(InvokeDynamicInstruction.class::isInstance);
+  }
+
+  private void copy(CodeBuilder code, CodeElement element) {
+    if (!(element instanceof InvokeDynamicInstruction call && replace(code, call))) {
+      code.with(element);
+    }
+  }
+
+  private boolean replace(CodeBuilder code, InvokeDynamicInstruction call) {
+    DirectMethodHandleDesc bootstrap = call.bootstrapMethod();
+    return switch (bootstrap.owner().displayName() + "." + bootstrap.methodName()) {
+      case "LambdaMetafactory.metafactory" -> replaceLambda(code, call);
+      case "ObjectMethods.bootstrap" ->
+          callAdded(code, call, RecordMethodGenerator.body(self, call));
+      case "SwitchBootstraps.typeSwitch" -> callAdded(code, call, TypeSwitchGenerator.body(call));
+      default -> false;
+    };
+  }
+
+  private boolean replaceLambda(CodeBuilder code, InvokeDynamicInstruction call) {
+    if (!LambdaClassGenerator.canReplace(call)) {
+      return false;
+    }
+    ClassDesc nestHost =
+        model.findAttribute(Attributes.nestHost()).map(a -> a.nestHost().asSymbol()).orElse(self);
+    ClassDesc name =
+        ClassDesc.ofInternalName(model.thisClass().asInternalName() + "$$Lambda" + lambdas.size());
+    lambdas.add(new LambdaClassGenerator(name, nestHost, call));
+    code.invokestatic(name, LambdaClassGenerator.FACTORY, call.typeSymbol());
+    return true;
+  }
+
+  private boolean callAdded(
+      CodeBuilder code, InvokeDynamicInstruction call, Optional<Consumer<CodeBuilder>> body) {
+    if (body.isEmpty()) {
+      return false;
+    }
+    String name = call.name().stringValue() + "$" + methods.size();
+    methods.add(new AddedMethod(name, call.typeSymbol(), body.get()));
+    code.invokestatic(
+        self, name, call.typeSymbol(), (model.flags().flagsMask() & ACC_INTERFACE) != 0);
+    return true;
+  }
+
+  private void addMethods(ClassBuilder builder) {
+    for (AddedMethod method : methods) {
+      builder.withMethodBody(
+          method.name(), method.type(), ACC_PRIVATE | ACC_STATIC | ACC_SYNTHETIC, method.body());
+    }
+  }
+}

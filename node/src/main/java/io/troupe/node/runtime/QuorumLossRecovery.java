@@ -1,0 +1,187 @@
+package io.troupe.node.runtime;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.lsm.Index;
+import io.troupe.lsm.Store;
+import io.troupe.lsm.WriteBatch;
+import io.troupe.lsm.group.GroupRanges;
+import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.pekko.LsmStores;
+import io.troupe.mrc.PartitionRanges;
+import io.troupe.mrc.namespace.InodeNumberGap;
+import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.osd.set.ReplicaSetKeyRanges;
+import io.troupe.sharding.directory.DirReplicationGroup;
+import io.troupe.sharding.directory.LocalDirStateReader;
+import io.troupe.sharding.group.DamagedMemberTracker;
+import io.troupe.sharding.group.ForcedRecoveryVerdict;
+import io.troupe.sharding.group.GroupIds;
+import io.troupe.sharding.group.OfflineGroupMember;
+import io.troupe.sharding.joining.FencedNodes;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * Recovers groups that have lost their majority, in the data directory of a stopped surviving node.
+ */
+public final class QuorumLossRecovery implements AutoCloseable {
+  private static final long CLOSE_SECONDS = 60;
+
+  private final DataDirectory data;
+  private final ClusterPeerStore clusterPeerStore;
+
+  /** Only reads the catalog and owns the store; it opens no port. */
+  private final ActorSystem<Void> system;
+
+  private QuorumLossRecovery(DataDirectory data, Config config) throws IOException {
+    this.data = data;
+    this.clusterPeerStore = new ClusterPeerStore(data.root());
+    if (clusterPeerStore.fenced().containsKey(data.node())) {
+      throw new IOException(FencedNodes.refusal(data.node()));
+    }
+    this.system =
+        ActorSystem.create(
+            Behaviors.empty(),
+            "recover",
+            ConfigFactory.parseMap(Map.of("pekko.actor.provider", "local"))
+                .withFallback(NodeRuntime.withStore(config, data, "127.0.0.1")));
+  }
+
+  /**
+   * Locks the directory.
+   *
+   * @throws IOException if its node is running or fenced, or a part of it is missing
+   */
+  public static QuorumLossRecovery open(Path root, Config config) throws IOException {
+    if (!DataDirectory.hasStore(root)) {
+      throw new IOException(
+          root + " is not a readable data directory; use the node's --data, as the node's user");
+    }
+    DataDirectory data = DataDirectory.open(root, true, "");
+    try {
+      return new QuorumLossRecovery(data, config);
+    } catch (IOException | RuntimeException e) {
+      data.close();
+      throw e;
+    }
+  }
+
+  public NodeId node() {
+    return data.node();
+  }
+
+  /** The nodes that earlier recoveries have declared lost, with their addresses. */
+  public Map<NodeId, String> fenced() {
+    return clusterPeerStore.fenced();
+  }
+
+  /** The catalog, if this node has a replica of the DIR. */
+  public Optional<DirectoryView> catalog() {
+    var unused = member(Optional.empty()); // finishes an interrupted snapshot installation
+    return LocalDirStateReader.catalog(system);
+  }
+
+  /** Whether a repair of the store has dropped records of replicated logs or state. */
+  public boolean wasRepaired() {
+    return DamagedMemberTracker.wasRepaired(store());
+  }
+
+  /**
+   * A group without a majority.
+   *
+   * @param survivors its remaining voters
+   */
+  public record Finding(
+      ReplicationGroupInfo group, ForcedRecoveryVerdict verdict, List<NodeId> survivors) {}
+
+  /** Finds the groups that have no majority without the lost nodes. */
+  public List<Finding> examine(DirectoryView catalog, Set<NodeId> lost) {
+    List<Finding> findings = new ArrayList<>();
+    for (ReplicationGroupInfo group : ReplicationGroupInfo.all(catalog)) {
+      Optional<PartitionRecord> logged = member(group.log()).map(OfflineGroupMember::membership);
+      ForcedRecoveryVerdict verdict =
+          ForcedRecoveryVerdict.of(node(), group.record(), logged, group.witnesses(), lost);
+      if (verdict != ForcedRecoveryVerdict.HAS_QUORUM) {
+        findings.add(
+            new Finding(
+                group,
+                verdict,
+                ForcedRecoveryVerdict.voters(group.record(), logged).stream()
+                    .filter(n -> !lost.contains(n))
+                    .toList()));
+      }
+    }
+    return findings;
+  }
+
+  /**
+   * Fences the lost nodes, and only then makes this node the only voter of each group. Each step is
+   * atomic, so a second run completes an interrupted one.
+   *
+   * @param lost with their addresses; includes those that are already {@link #fenced}
+   */
+  public void recover(List<ReplicationGroupInfo> groups, Map<NodeId, String> lost)
+      throws IOException {
+    clusterPeerStore.fence(lost);
+    for (ReplicationGroupInfo group : groups) {
+      member(group.log())
+          .orElseThrow()
+          .continueAlone(
+              batch -> {
+                if (group.role() == Role.MRC) {
+                  skipInodes(group.log().orElseThrow(), batch);
+                }
+              });
+    }
+  }
+
+  private void skipInodes(PartitionId partition, WriteBatch batch) {
+    Index heads = store().index(NamespaceTable.HEAD.index());
+    byte[] key = NamespaceTable.prefixOf(partition);
+    store().get(heads, key).ifPresent(head -> batch.put(heads, key, InodeNumberGap.skip(head)));
+  }
+
+  private Optional<OfflineGroupMember> member(Optional<PartitionId> log) {
+    return OfflineGroupMember.voter(
+        GroupStore.of(store()),
+        node(),
+        log.map(GroupIds::of).orElse(GroupIds.DIR),
+        log.map(QuorumLossRecovery::ranges).orElse(DirReplicationGroup.RANGES));
+  }
+
+  private static GroupRanges ranges(PartitionId log) {
+    int set = OsdSet.ofLog(log);
+    return set == 0 ? PartitionRanges.of(log) : ReplicaSetKeyRanges.of(set);
+  }
+
+  private Store store() {
+    return LsmStores.get(system).store();
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (data) {
+      system.terminate();
+      system
+          .getWhenTerminated()
+          .toCompletableFuture()
+          .orTimeout(CLOSE_SECONDS, TimeUnit.SECONDS)
+          .join();
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package io.troupe.node.runtime;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.joining.FencedNodes;
+import io.troupe.sharding.joining.StartupWaitReason;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Waits for startup conditions, which may take days. The node is already a member and can be
+ * evicted meanwhile; the wait then fails, so that the node exits and can be restarted.
+ */
+final class StartupWaiter {
+  static final String EVICTED =
+      "this node was evicted from the cluster and has stopped; restart it";
+
+  private StartupWaiter() {}
+
+  /** Returns why the node's ActorSystem has terminated by itself, and what to do. */
+  static String evictionReason(ActorSystem<?> system, NodeId node) {
+    return FencedNodes.get(system).contains(node) ? FencedNodes.refusal(node) : EVICTED;
+  }
+
+  private static void requireMember(ActorSystem<?> system, NodeId node) {
+    if (system.getWhenTerminated().toCompletableFuture().isDone()) {
+      throw new IllegalStateException(evictionReason(system, node));
+    }
+  }
+
+  static void await(ActorSystem<?> system, NodeId node, CompletionStage<?> stage)
+      throws InterruptedException {
+    try {
+      CompletableFuture.anyOf(
+              stage.toCompletableFuture(), system.getWhenTerminated().toCompletableFuture())
+          .get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException r ? r : new IllegalStateException(e);
+    }
+    requireMember(system, node);
+  }
+
+  static void awaitRegistered(
+      ActorSystem<?> system, NodeId node, boolean withStream, Duration limit)
+      throws InterruptedException {
+    DirViewCache dirViewCache = DirViewCache.get(system);
+    StartupWaitReason startupWaitReason = StartupWaitReason.get(system);
+    startupWaitReason.set(
+        "a quorum of the DIR's members; if most are permanently lost, see troupe recover --help");
+    long end = System.nanoTime() + limit.toNanos();
+    while (System.nanoTime() < end) {
+      requireMember(system, node);
+      boolean known =
+          dirViewCache
+              .view()
+              .service(node)
+              .filter(s -> s.online() && (!withStream || s.record().stream().isPresent()))
+              .isPresent();
+      if (known) {
+        startupWaitReason.set("");
+        return;
+      }
+      try {
+        dirViewCache.refresh().toCompletableFuture().get(200, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException | ExecutionException e) {
+        // Retried until the deadline.
+      }
+    }
+    throw new IllegalStateException(
+        "the DIR did not answer within "
+            + limit.toSeconds()
+            + " s; is a node with role dir running in this cluster?");
+  }
+}

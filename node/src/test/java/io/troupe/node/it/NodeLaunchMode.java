@@ -1,0 +1,25 @@
+package io.troupe.node.it;
+
+import io.troupe.testkit.SuiteLength;
+import java.io.IOException;
+import java.util.List;
+
+/** Selects whether a test runs a node in its own process or in the test's JVM. */
+enum NodeLaunchMode {
+  /** For a node that the test kills or freezes. */
+  OWN_PROCESS,
+
+  /**
+   * For a node that is neither killed nor frozen. The test's JVM has already loaded and compiled
+   * its code, which saves most of its processor time. It uses the same sockets and streams as a
+   * process. With {@code -Pfull} it gets a process too.
+   */
+  TEST_JVM;
+
+  /** Starts {@code troupe ARGS} and returns once a line with the mark was printed. */
+  TroupeProcess start(String readyMark, List<String> args) throws IOException {
+    return this == TEST_JVM && !SuiteLength.isFull()
+        ? TroupeProcess.startInJvm(readyMark, args)
+        : TroupeProcess.start(readyMark, args);
+  }
+}

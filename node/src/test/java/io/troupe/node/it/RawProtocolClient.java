@@ -1,0 +1,146 @@
+package io.troupe.node.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectStreamClient;
+import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.TransferResult;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.ports.ClientConnectionContext;
+import io.troupe.gateway.ports.ClientRequestRouter;
+import io.troupe.gateway.ports.RemoteRpcClient;
+import io.troupe.gateway.ports.SeedAddresses;
+import io.troupe.node.config.ConfigurationLoader;
+import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.LatestDirView;
+import io.troupe.sharding.security.ArteryTlsProvider;
+import io.troupe.sharding.security.LocalNodeKeyLocator;
+import io.troupe.testkit.Eventually;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.SpawnProtocol;
+
+/** An untrusted client that sends arbitrary requests, without the checks of the client library. */
+final class RawProtocolClient implements AutoCloseable {
+  private static final Duration LIMIT = Duration.ofSeconds(30);
+
+  private final TlsContext tlsContext;
+  private final ActorSystem<?> system;
+  private final RemoteRpcClient port;
+  private final ObjectStreamClient streams;
+
+  RawProtocolClient(String node, Path key) throws IOException {
+    Config config =
+        ConfigurationLoader.load(
+            Optional.empty(),
+            Map.of(KeyFile.KEY, key.toString(), "pekko.actor.provider", "local"),
+            ConfigFactory.empty());
+    tlsContext = LocalNodeKeyLocator.security(config);
+    system =
+        ActorSystem.create(
+            SpawnProtocol.create(),
+            ClusterNode.SYSTEM,
+            ArteryTlsProvider.setup(config, tlsContext));
+    LatestDirView view = new LatestDirView();
+    port =
+        new RemoteRpcClient(
+            new ClientRequestRouter(
+                new ClientConnectionContext.WithActorSystem(system, system.settings().config()),
+                view::get,
+                new SeedAddresses(node)),
+            view,
+            tlsContext.grant(),
+            LIMIT,
+            LIMIT,
+            LIMIT);
+    streams = ObjectStreamClient.start(StreamSettings.of(system));
+    Eventually.holds(
+        "it knows the cluster",
+        LIMIT.multipliedBy(4),
+        () -> !get(port.refresh()).services().isEmpty());
+  }
+
+  static <T> T get(CompletionStage<T> stage) {
+    return stage.toCompletableFuture().join();
+  }
+
+  /** Asserts that the result is a failure, and returns its errno. */
+  static Errno errno(Result<?> result) {
+    assertThat(result).isInstanceOf(Result.Failed.class);
+    return ((Result.Failed<?>) result).errno();
+  }
+
+  RemoteRpcClient port() {
+    return port;
+  }
+
+  TlsContext security() {
+    return tlsContext;
+  }
+
+  <T> Result<T> request(FileId about, Function<ActorRef<Result<T>>, VolumeCommand> command) {
+    return retryUntilAnswered(() -> port.askVolume(about.partition(), command), Errno.EAGAIN);
+  }
+
+  Result<byte[]> capability(FileId file, int rights) {
+    return retryUntilAnswered(() -> port.askGate(file, OptionalInt.empty(), rights), Errno.EAGAIN);
+  }
+
+  private static <T> Result<T> retryUntilAnswered(
+      Supplier<CompletionStage<Result<T>>> ask, Errno retriedErrno) {
+    List<Result<T>> answers = new ArrayList<>();
+    Eventually.holds(
+        "it is answered",
+        LIMIT.multipliedBy(4),
+        () ->
+            answers.add(get(ask.get()))
+                && !(answers.getLast() instanceof Result.Failed<T> f && f.errno() == retriedErrno));
+    return answers.getLast();
+  }
+
+  Result<TransferResult> presentCapability(FileId file, byte[] capability) {
+    return transfer(ObjectRequest.Kind.SHOW, file, 0, capability);
+  }
+
+  /** Sends an object request to the cluster's only OSD. */
+  Result<TransferResult> transfer(ObjectRequest.Kind kind, FileId file, int view, byte[] bytes) {
+    StreamEndpoint osd = port.view().online(Role.OSD).getFirst().record().stream().orElseThrow();
+    return retryUntilAnswered(
+        () ->
+            streams.transfer(
+                osd,
+                new ObjectRequest(kind, file, 0, 0, bytes.length, 0, view),
+                MemorySegment.ofArray(bytes),
+                LIMIT),
+        Errno.ETIMEDOUT);
+  }
+
+  @Override
+  public void close() {
+    streams.close();
+    port.close();
+    system.terminate();
+  }
+}

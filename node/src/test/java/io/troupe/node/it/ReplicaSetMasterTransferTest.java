@@ -1,0 +1,114 @@
+package io.troupe.node.it;
+
+import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.client.TroupeFile;
+import io.troupe.gateway.client.TroupeVolume;
+import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests that writes succeed while a replica set's master changes: first because its OSD is stopped,
+ * then because the restarted OSD has less load than the others.
+ */
+@LongTest
+final class ReplicaSetMasterTransferTest {
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final int DELETED_FILES = 6;
+  private static final int FILE_MIB = 16;
+
+  @TempDir Path dir;
+
+  @Test
+  void masterTransferOnlyPausesWriters() throws Exception {
+    try (OsdClusterFixture cluster =
+        new OsdClusterFixture(dir, "-Dtroupe.directory.balance-interval=1s")) {
+      List<TroupeProcess> osds = new ArrayList<>();
+      for (int i = 0; i < 3; i++) {
+        osds.add(cluster.osd(TEST_JVM, i));
+      }
+      cluster.makeVolume();
+      try (TroupeClient troupe = cluster.connect()) {
+        TroupeVolume volume = troupe.openVolume("safe").toCompletableFuture().join();
+        SyncedWriteWorkload application = new SyncedWriteWorkload(volume);
+        Eventually.holds(
+            "each serves one set",
+            LIMIT,
+            () -> osds.stream().allMatch(o -> currentMasterships(o) == 1));
+
+        // The balancer leaves a recently moved set alone. The first master has a set that was not
+        // moved.
+        TroupeProcess first =
+            osds.stream()
+                .max(Comparator.comparingLong(ReplicaSetMasterTransferTest::mastershipsStarted))
+                .orElseThrow();
+        application.await(40);
+        int status = first.terminate();
+        assertThat(first.output()).as("status %d", status).contains("event=closed unbroken=true");
+        application.await(40);
+        TroupeProcess back = cluster.osd(TEST_JVM, osds.indexOf(first));
+        osds.add(back);
+        try {
+          Eventually.holds(
+              "the restarted OSD serves a set",
+              LIMIT,
+              () -> currentMasterships(back) == 1 || application.hasEnded());
+        } catch (AssertionError e) {
+          throw new AssertionError("logs: " + osds.stream().map(TroupeProcess::output).toList(), e);
+        }
+        application.await(40);
+
+        application.stopAndVerify();
+        assertThat(application.failures()).isEmpty();
+
+        deletesFreeTheirSpaceInEverySet(volume);
+      }
+    }
+  }
+
+  /** Each set has a new master by now, and the MRC has not yet had to locate most of them. */
+  private void deletesFreeTheirSpaceInEverySet(TroupeVolume volume) {
+    for (int i = 0; i < DELETED_FILES; i++) {
+      try (TroupeFile file = volume.create("/deleted" + i).toCompletableFuture().join()) {
+        file.write(ByteBuffer.allocate(FILE_MIB << 20), 0).toCompletableFuture().join();
+        file.flush().toCompletableFuture().join();
+      }
+    }
+    long allMib = (long) DELETED_FILES * FILE_MIB;
+    Eventually.holds("the OSD has the files", LIMIT, () -> storedMib() >= allMib);
+    for (int i = 0; i < DELETED_FILES; i++) {
+      volume.delete("/deleted" + i).toCompletableFuture().join();
+    }
+    Eventually.holds("their space is free", LIMIT, () -> storedMib() < FILE_MIB);
+  }
+
+  private long storedMib() {
+    return Long.parseLong(ShellRunner.run(dir, "du -sm osd0/objects | cut -f1").strip());
+  }
+
+  private static long mastershipsStarted(TroupeProcess osd) {
+    return osd.output()
+        .lines()
+        .filter(l -> l.contains("ReplicaSetHost") && l.contains("event=serves"))
+        .count();
+  }
+
+  /** Counts the sets of which an OSD is master, according to its log. */
+  private static long currentMasterships(TroupeProcess osd) {
+    return mastershipsStarted(osd)
+        - osd.output()
+            .lines()
+            .filter(l -> l.contains("ReplicaSetMaster") && l.contains("event=closed"))
+            .count();
+  }
+}

@@ -1,0 +1,100 @@
+package io.troupe.node.keys;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.security.SecurityMode;
+import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ObjectStreamClient;
+import io.troupe.actors.stream.ObjectStreamServer;
+import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.TransferResult;
+import io.troupe.node.config.ConfigurationLoader;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.agrona.CloseHelper;
+
+/** A stream client and an in-memory server that talk over UDP, with generous time-outs. */
+final class StreamClientServerFixture implements AutoCloseable {
+  private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 3);
+  private static final int OBJECT_BYTES = 256 << 10;
+
+  private final Map<Long, byte[]> stored = new ConcurrentHashMap<>();
+  private final ObjectStreamServer server;
+  private final ObjectStreamClient client;
+
+  StreamClientServerFixture(SecurityMode mode, Duration connectTimeout) {
+    Config all = ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty());
+    Config config =
+        ConfigFactory.parseString(
+                "request-timeout=30s, silence=30s, send-timeout=30s, connect-timeout="
+                    + connectTimeout.toMillis())
+            .withFallback(all.getConfig("troupe.stream"));
+    StreamSettings settings =
+        StreamSettings.of(
+            config,
+            mode == SecurityMode.NONE ? TlsContext.NONE : new ClusterKeyFixture().security(mode));
+    server = ObjectStreamServer.start(settings, "127.0.0.1", this::serve);
+    client = ObjectStreamClient.start(settings);
+  }
+
+  StreamEndpoint endpoint() {
+    return server.endpoint().withHostId("elsewhere");
+  }
+
+  /** Starts to connect, and returns at once. */
+  void connect(StreamEndpoint osd) {
+    boolean unused = client.isReachable(osd);
+  }
+
+  /** Returns false if a request fails, and throws if the data differs. */
+  boolean writesAndReads(StreamEndpoint osd, long object) {
+    byte[] written = new byte[OBJECT_BYTES];
+    byte[] read = new byte[OBJECT_BYTES];
+    new Random(object).nextBytes(written);
+    if (!transfers(osd, ObjectRequest.Kind.WRITE, object, written)
+        || !transfers(osd, ObjectRequest.Kind.READ, object, read)) {
+      return false;
+    }
+    assertThat(read).isEqualTo(written);
+    return true;
+  }
+
+  private boolean transfers(
+      StreamEndpoint osd, ObjectRequest.Kind kind, long object, byte[] bytes) {
+    ObjectRequest request = new ObjectRequest(kind, FILE, object, 0, bytes.length, 0, 1);
+    return client.transfer(osd, request, MemorySegment.ofArray(bytes)).toCompletableFuture().join()
+        instanceof Result.Ok<TransferResult>;
+  }
+
+  private void serve(ObjectRequest request, MemorySegment payload, ObjectResponder responder) {
+    if (!responder.begin()) {
+      return;
+    }
+    if (request.kind() == ObjectRequest.Kind.WRITE) {
+      stored.put(request.object(), payload.toArray(ValueLayout.JAVA_BYTE));
+      responder.ok(MemorySegment.NULL, 1);
+    } else {
+      responder.ok(MemorySegment.ofArray(Objects.requireNonNull(stored.get(request.object()))), 1);
+    }
+  }
+
+  @Override
+  public void close() {
+    CloseHelper.closeAll(client, server);
+  }
+}

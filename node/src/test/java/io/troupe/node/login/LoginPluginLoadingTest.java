@@ -1,0 +1,159 @@
+package io.troupe.node.login;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.troupe.node.config.SettingsSection;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+final class LoginPluginLoadingTest {
+  private static final String SOURCE =
+      """
+      import com.typesafe.config.Config;
+      import io.troupe.node.login.*;
+      import java.util.*;
+
+      public class Own {
+        public static class Who implements Authentication {
+          public String name() { return "own"; }
+          public Check open(Config config) {
+            return (proof, now) ->
+                proof instanceof Proof.Token t ? new Verdict.Proven(t.text()) : new Verdict.OtherKind();
+          }
+        }
+
+        public static class Numbers implements UserMapping {
+          public String name() { return "own"; }
+          public Accounts open(Config config) {
+            return user -> Optional.of(new UserIds(4000 + user.length(), 100, List.of()));
+          }
+        }
+      }
+      """;
+
+  @TempDir Path dir;
+
+  private void writeJar(Map<String, byte[]> files) throws IOException {
+    try (JarOutputStream jar = new JarOutputStream(Files.newOutputStream(dir.resolve("own.jar")))) {
+      for (Map.Entry<String, byte[]> file : files.entrySet()) {
+        jar.putNextEntry(new JarEntry(file.getKey()));
+        jar.write(file.getValue());
+      }
+    }
+  }
+
+  private static Map<String, byte[]> services() {
+    return Map.of(
+        "META-INF/services/" + Authentication.class.getName(),
+            "Own$Who".getBytes(StandardCharsets.UTF_8),
+        "META-INF/services/" + UserMapping.class.getName(),
+            "Own$Numbers".getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static void assertRefused(String settings, String why) {
+    assertThatThrownBy(() -> Plugins.open(LoginServerFixture.config(settings)))
+        .hasMessageContaining(why);
+  }
+
+  @Test
+  void loadsCustomPluginByName() throws IOException {
+    Path source = Files.writeString(dir.resolve("Own.java"), SOURCE);
+    assertThat(
+            ToolProvider.getSystemJavaCompiler()
+                .run(
+                    null,
+                    null,
+                    null,
+                    "-proc:none",
+                    "-cp",
+                    System.getProperty("java.class.path"),
+                    source.toString()))
+        .isZero();
+    Map<String, byte[]> files = new HashMap<>(services());
+    for (String name : List.of("Own.class", "Own$Who.class", "Own$Numbers.class")) {
+      files.put(name, Files.readAllBytes(dir.resolve(name)));
+    }
+    writeJar(files);
+
+    try (LoginServerFixture server =
+        new LoginServerFixture(
+            "authentication = own, mapping = own, plugins = \"%s\"".formatted(dir))) {
+      assertThat(LoginServerFixture.grant(server.byToken("alice"))).contains("users:500:4005");
+    }
+  }
+
+  @Test
+  void reportsAJarWithMissingClasses() throws IOException {
+    writeJar(services());
+
+    assertRefused(
+        "authentication = own, plugins = \"%s\"".formatted(dir), "cannot load a login plug-in");
+  }
+
+  @Test
+  void reportsInvalidSettingsAtStartup() {
+    String ldap = "authentication = ldap, ldap.base = \"dc=org\", ldap.url = ";
+
+    assertThat(LoginSettings.of(LoginServerFixture.config("")).isOn()).isFalse();
+    assertRefused(
+        "authentication = kerberos",
+        "no plug-in is named 'kerberos'; available: certificate, ldap, openid");
+    assertRefused("mapping = nis", "available: ldap, system");
+    assertRefused("plugins = \"%s/none\"".formatted(dir), "is not a directory");
+    assertRefused("authentication = ldap", "troupe.login.ldap.url must be set");
+    assertRefused(ldap + "\"ldap://ldap.invalid\"", "must be ldaps://HOST");
+    assertRefused(ldap + "\"ldap://127.0.0.1.invalid\"", "must be ldaps://HOST");
+    assertRefused(ldap + "\"ldap://localhost ldap://ldap.invalid\"", "is not a URL");
+    assertRefused(ldap + "\"ldap://[::1]/dc=org\"", "must end after the host and port");
+    assertRefused(ldap + "\"ldap://localhost\", ldap.base = org", "base must be a name");
+    assertRefused(
+        ldap + "\"ldap://localhost\", ldap.search-as = \"cn=x\"", "password-file must be set");
+    assertRefused(
+        "authentication = openid, openid.issuer = \"http://id.invalid\"", "must be https://HOST");
+    assertRefused(
+        "authentication = openid, openid.issuer = \"https://id.invalid\"", "audience must be set");
+    assertRefused(
+        "authentication = certificate, certificate.authorities = \"%s/none\"".formatted(dir),
+        "cannot read the CA certificates");
+    assertRefused("domain = \"@example.org\"", "domain must be one domain");
+    String local = ldap + "\"ldap://localhost\", ldap.";
+    assertRefused(local + "user-attribute = \"uid=\"", "user-attribute must be an attribute name");
+    for (String filter : List.of("a=b", "(a=b", "(a=b)(c=d)", "(a={2})")) {
+      assertRefused(local + "user-filter = \"" + filter + "\"", "user-filter must be one filter");
+    }
+    assertRefused(
+        local + "group-filter = \"(cn=staff)\"", "group-filter must be one filter with {0}");
+    assertRefused(
+        "authentication = certificate, certificate.name = dn", "must be cn, upn or email");
+    for (String wrong : List.of("lowest-uid = 0", "lifetime = 31d", "port = 65536")) {
+      assertThatThrownBy(() -> SettingsSection.LOGIN.check(LoginServerFixture.config(wrong)))
+          .hasMessageStartingWith("troupe.login." + wrong.split(" ", -1)[0] + " must be");
+    }
+  }
+
+  @Test
+  void systemMappingMatchesOnlyExactNames() throws IOException {
+    assumeTrue(Files.isExecutable(Path.of("/usr/bin/getent")), "needs getent");
+    UserMapping.Accounts system = Plugins.open(LoginServerFixture.config("")).accounts();
+
+    assertThat(system.of("root").orElseThrow().uid()).isZero();
+    assertThat(system.of("root").orElseThrow().groups()).contains(0);
+    for (String none : List.of("0", "Root", "root ", "--help", "-s", "root:x", "no such user")) {
+      assertThat(system.of(none)).isEmpty();
+    }
+  }
+}

@@ -1,0 +1,174 @@
+package io.troupe.osd;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.metrics.ClientOperationMetrics;
+import io.troupe.actors.metrics.MeteredReply;
+import io.troupe.actors.metrics.MeteringInterceptor;
+import io.troupe.actors.metrics.OperationKind;
+import io.troupe.actors.metrics.OperationOutcome;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.stream.ObjectBatch;
+import io.troupe.actors.stream.ObjectPosition;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.osd.replica.ObjectIoTask;
+import io.troupe.osd.set.ReplicaSetHost;
+import java.lang.foreign.MemorySegment;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.Behavior;
+
+/**
+ * Measures the reads, writes and syncs of clients. Replication, recovery and migration traffic is
+ * not counted.
+ */
+final class ClientIoMeter {
+  private final ClientOperationMetrics activity;
+
+  ClientIoMeter(ClientOperationMetrics activity) {
+    this.activity = activity;
+  }
+
+  Behavior<ReplicaCommand> around(FileId file, Behavior<ReplicaCommand> replica) {
+    return ReplicaSetHost.isSegment(file)
+        ? replica
+        : MeteringInterceptor.around(replica, ReplicaCommand.class, this::meterSync);
+  }
+
+  private ReplicaCommand meterSync(ReplicaCommand command) {
+    return command instanceof ReplicaCommand.Sync(var soon, var to)
+        ? new ReplicaCommand.Sync(
+            soon, new MeteredReply<>(to, activity.stats(OperationKind.SYNC_DATA)))
+        : command;
+  }
+
+  ObjectIoTask meter(ObjectIoTask task) {
+    ObjectRequest request = task.request();
+    boolean isFromClient =
+        ReplicaSetHost.isSegment(request.file())
+            ? request.referral().isPresent()
+            : request.viewVersion() < ObjectRequest.COPIES;
+    return isFromClient
+        ? new ObjectIoTask(request, task.payload(), new MeteredResponder(task))
+        : task;
+  }
+
+  private void record(ObjectRequest request, OperationOutcome outcome, long nanos) {
+    int bytes = outcome == OperationOutcome.OK ? request.lengthBytes() : 0;
+    switch (request.kind()) {
+      case READ -> {
+        activity.stats(OperationKind.READ).record(outcome, nanos);
+        activity.readBytes().add(bytes);
+      }
+      case WRITE -> {
+        activity.stats(OperationKind.WRITE).record(outcome, nanos);
+        activity.writtenBytes().add(bytes);
+      }
+      case PUNCH -> activity.stats(OperationKind.PUNCH).record(outcome, nanos);
+      case BATCH -> activity.stats(OperationKind.BATCH).record(outcome, nanos);
+      case SHOW -> {}
+    }
+  }
+
+  /** Records before it replies, because the reply frees the payload. */
+  private final class MeteredResponder implements ObjectResponder {
+    private final ObjectRequest request;
+    private final MemorySegment payload;
+    private final ObjectResponder client;
+    private final long startNanos = System.nanoTime();
+    private volatile boolean hasEnded;
+
+    MeteredResponder(ObjectIoTask task) {
+      this.request = task.request();
+      this.payload = task.payload();
+      this.client = task.responder();
+    }
+
+    private void end(OperationOutcome outcome) {
+      if (!hasEnded) {
+        hasEnded = true;
+        record(request, outcome, System.nanoTime() - startNanos);
+      }
+    }
+
+    private void succeed(MemorySegment reply) {
+      if (request.kind() == ObjectRequest.Kind.BATCH && !hasEnded) {
+        long nanos = System.nanoTime() - startNanos;
+        ObjectBatch.decode(request, payload)
+            .forEachServed(reply, member -> record(member, OperationOutcome.OK, nanos));
+      }
+      end(OperationOutcome.OK);
+    }
+
+    /** An append that has missed the end of the file was not written. */
+    private void endAppend(long position) {
+      int objectBytes = request.append().map(ObjectRequest.Append::objectSizeBytes).orElse(0);
+      boolean isWritten =
+          ObjectPosition.offset(position, objectBytes)
+              == request.object() * objectBytes + request.offsetInObject();
+      end(isWritten ? OperationOutcome.OK : OperationOutcome.RETRY);
+    }
+
+    @Override
+    public boolean begin() {
+      boolean isInTime = client.begin();
+      if (!isInTime) {
+        end(OperationOutcome.ERROR);
+      }
+      return isInTime;
+    }
+
+    @Override
+    public void ok(MemorySegment bytes, long incarnation) {
+      succeed(bytes);
+      client.ok(bytes, incarnation);
+    }
+
+    @Override
+    public void ok(MemorySegment bytes, long incarnation, long rank) {
+      succeed(bytes);
+      client.ok(bytes, incarnation, rank);
+    }
+
+    @Override
+    public void read(MemorySegment bytes, long incarnation, int truncateEpoch, long rank) {
+      succeed(bytes);
+      client.read(bytes, incarnation, truncateEpoch, rank);
+    }
+
+    @Override
+    public void appended(long end, long incarnation) {
+      endAppend(end);
+      client.appended(end, incarnation);
+    }
+
+    @Override
+    public void appended(long end, long incarnation, long rank) {
+      endAppend(end);
+      client.appended(end, incarnation, rank);
+    }
+
+    @Override
+    public void synced(long incarnation, long rank) {
+      end(OperationOutcome.OK);
+      client.synced(incarnation, rank);
+    }
+
+    @Override
+    public void failed(Errno errno, String detail) {
+      end(OperationOutcome.of(errno));
+      client.failed(errno, detail);
+    }
+
+    @Override
+    public boolean isLate() {
+      return client.isLate();
+    }
+
+    @Override
+    public Optional<CertificateSubject> untrustedClient() {
+      return client.untrustedClient();
+    }
+  }
+}

@@ -1,0 +1,211 @@
+package io.troupe.osd.access;
+
+import io.troupe.actors.access.AccessBits;
+import io.troupe.actors.access.Capability;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.osd.set.ReplicaSetHost;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * Admits an untrusted client's request if its key, or a capability that it has presented, permits
+ * it. Capabilities are cached until they expire or are evicted; a refused client presents its
+ * capability again. Thread-safe.
+ */
+public final class CapabilityVerifier {
+  /** About 20 MB of heap. */
+  private static final int MAX_CACHED = 100_000;
+
+  /** Exceeds the permitted clock skew between nodes. */
+  private static final Duration CLOCK_SKEW_MARGIN = Duration.ofSeconds(5);
+
+  /** The keys that MRCs sign with. */
+  public interface SigningKeySource {
+    /**
+     * Looks up a signing key. ENOENT means that it does not exist; any other failure may be
+     * transient.
+     */
+    CompletionStage<Result<byte[]>> of(NodeId signer, long number);
+  }
+
+  private record CacheKey(String bearer, FileId file, int set, int right) {}
+
+  private record CachedCapability(int view, Instant until) {}
+
+  private final OsdId self;
+  private final SigningKeySource signingKeySource;
+  private final InstantSource clock;
+  private final Consumer<String> onDenied;
+  private final SequencedMap<CacheKey, CachedCapability> cache = new LinkedHashMap<>();
+
+  /**
+   * Creates a verifier.
+   *
+   * @param onDenied receives the reason of each denial, with the same text for each retry of a
+   *     client
+   */
+  public CapabilityVerifier(
+      OsdId self,
+      SigningKeySource signingKeySource,
+      InstantSource clock,
+      Consumer<String> onDenied) {
+    this.self = self;
+    this.signingKeySource = signingKeySource;
+    this.clock = clock;
+    this.onDenied = onDenied;
+  }
+
+  /** Returns true if the request should be executed. Otherwise this method handles the reply. */
+  public boolean admit(ObjectRequest request, MemorySegment payload, ObjectResponder responder) {
+    Optional<CertificateSubject> untrustedClient = responder.untrustedClient();
+    if (request.kind() == ObjectRequest.Kind.SHOW) {
+      if (untrustedClient.isEmpty()) {
+        responder.failed(Errno.EINVAL, "only untrusted clients present capabilities");
+      } else if (responder.begin()) {
+        verify(untrustedClient.get(), request, payload.toArray(ValueLayout.JAVA_BYTE), responder);
+      }
+      return false;
+    }
+    Optional<String> denialReason =
+        untrustedClient.isEmpty() ? Optional.empty() : denialReason(untrustedClient.get(), request);
+    denialReason.ifPresent(why -> refuse(untrustedClient.orElseThrow(), why, responder));
+    return denialReason.isEmpty();
+  }
+
+  /** Whether a member of a batch may be served. Nothing is answered or reported. */
+  public boolean permits(Optional<CertificateSubject> untrustedClient, ObjectRequest member) {
+    return untrustedClient.isEmpty() || denialReason(untrustedClient.get(), member).isEmpty();
+  }
+
+  private void refuse(CertificateSubject untrustedClient, String why, ObjectResponder responder) {
+    onDenied.accept(untrustedClient + " " + why);
+    responder.failed(Errno.EACCES, untrustedClient + " " + why);
+  }
+
+  private Optional<String> denialReason(CertificateSubject untrustedClient, ObjectRequest request) {
+    boolean reads = request.kind() == ObjectRequest.Kind.READ;
+    boolean isLimited = untrustedClient.grant().orElseThrow().isLimited();
+    if (request.viewVersion() >= ObjectRequest.COPIES
+        || (ReplicaSetHost.isSegment(request.file())
+            && (isLimited || !reads || request.referral().isEmpty()))) {
+      return Optional.of("has sent a request that is reserved for OSDs");
+    }
+    if (!isLimited) {
+      return Optional.empty();
+    }
+    if (request.kind() == ObjectRequest.Kind.BATCH) { // each member is checked later
+      return untrustedClient.grant().orElseThrow().has(request.file().volume())
+          ? Optional.empty()
+          : Optional.of("has requested a volume that its key does not cover");
+    }
+    Optional<CachedCapability> found =
+        find(
+            new CacheKey(
+                untrustedClient.id(),
+                request.file(),
+                request.set(),
+                reads ? AccessBits.READ : AccessBits.WRITE));
+    if (found.isEmpty() || clock.instant().isAfter(found.get().until())) {
+      return Optional.of(
+          "has presented no valid capability to " + (reads ? "read" : "write") + " that file");
+    }
+    return request.viewVersion() > found.get().view()
+        ? Optional.of("names a later view than its capability")
+        : Optional.empty();
+  }
+
+  private void verify(
+      CertificateSubject untrustedClient,
+      ObjectRequest request,
+      byte[] signed,
+      ObjectResponder responder) {
+    Optional<Capability> read = Capability.read(signed);
+    Optional<String> denialReason =
+        read.isEmpty()
+            ? Optional.of("that cannot be read")
+            : denialReason(untrustedClient, request, read.get());
+    if (denialReason.isPresent()) {
+      refuse(untrustedClient, "has presented a capability " + denialReason.get(), responder);
+      return;
+    }
+    Capability c = read.orElseThrow();
+    var unused =
+        signingKeySource
+            .of(c.signer(), c.keyNumber())
+            .thenAccept(
+                secret -> {
+                  if (secret instanceof Result.Ok<byte[]>(byte[] bytes)
+                      && Capability.isSignedWith(signed, bytes)) {
+                    addToCache(untrustedClient, request.set(), c);
+                    responder.ok(MemorySegment.NULL, 0);
+                  } else if (secret instanceof Result.Failed<byte[]> f
+                      && f.errno() != Errno.ENOENT) {
+                    responder.failed(Errno.EAGAIN, f.detail());
+                  } else {
+                    refuse(
+                        untrustedClient,
+                        "has presented a capability that no running MRC has signed",
+                        responder);
+                  }
+                });
+  }
+
+  private Optional<String> denialReason(
+      CertificateSubject untrustedClient, ObjectRequest request, Capability c) {
+    Instant now = clock.instant();
+    if (!c.bearer().equals(untrustedClient.uuid())) {
+      return Optional.of("of another client");
+    }
+    if (!c.covers(request.file())) {
+      return Optional.of("for another file");
+    }
+    if (!c.osds().contains(request.set() == 0 ? self : OsdId.ofSet(request.set()))) {
+      return Optional.of("for other OSDs");
+    }
+    if (now.isAfter(c.expiresAt())) {
+      return Optional.of("that has expired, or the clock of its MRC is behind this one");
+    }
+    return c.expiresAt().isAfter(now.plus(Capability.VALIDITY).plus(CLOCK_SKEW_MARGIN))
+        ? Optional.of("that is valid for too long: the clock of its MRC is ahead of this one")
+        : Optional.empty();
+  }
+
+  private synchronized Optional<CachedCapability> find(CacheKey cacheKey) {
+    return Optional.ofNullable(cache.get(cacheKey));
+  }
+
+  /** Caches a capability. One that arrives late does not replace a newer one. */
+  private synchronized void addToCache(CertificateSubject untrustedClient, int set, Capability c) {
+    Instant now = clock.instant();
+    for (FileId file : c.covered()) {
+      for (int right : new int[] {AccessBits.READ, AccessBits.WRITE}) {
+        CacheKey cacheKey = new CacheKey(untrustedClient.id(), file, set, right);
+        if (c.allows(right)
+            && find(cacheKey)
+                .filter(s -> s.until().isAfter(c.expiresAt()) && s.view() >= c.view())
+                .isEmpty()) {
+          cache.putLast(cacheKey, new CachedCapability(c.view(), c.expiresAt()));
+        }
+      }
+    }
+    while (!cache.isEmpty()
+        && (cache.size() > MAX_CACHED || now.isAfter(cache.firstEntry().getValue().until()))) {
+      cache.pollFirstEntry();
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package io.troupe.osd.move;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.file.ReplicasStatus;
+import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.FilesFound;
+import io.troupe.actors.volume.NameFound;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.osd.names.DamagedFileReporter;
+import io.troupe.osd.names.InodePathResolver;
+import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.Entities;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+
+/** Sends an OSD's drain and path lookup requests to the cluster's MRCs. */
+public record OsdToMrcClient(Entities entities, DirViewCache dirViewCache, OsdId osd)
+    implements OsdDrainer.MrcClient, DamagedFileReporter.MrcClient {
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  /** A search for a path may have to scan all names of a volume. */
+  private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(3);
+
+  @Override
+  public Optional<String> unavailableReason() {
+    return dirViewCache.view().protocol() < Protocol.MOVES
+        ? Optional.of("some of the registered nodes run an earlier version of Troupe")
+        : Optional.empty();
+  }
+
+  @Override
+  public List<PartitionId> partitions() {
+    return dirViewCache.view().volumes().stream()
+        .map(VolumeRecord::partitionIds)
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  @Override
+  public Result<FilesFound> find(PartitionId partition, long afterInode)
+      throws InterruptedException {
+    return await(
+        () ->
+            entities.ask(partition, r -> new VolumeCommand.FindFiles(osd, afterInode, r), TIMEOUT));
+  }
+
+  @Override
+  public Result<ReplicasStatus> move(FileId file) throws InterruptedException {
+    return await(() -> entities.ask(file, r -> new FileCommand.MoveFrom(osd, r), TIMEOUT));
+  }
+
+  @Override
+  public String describe(FileId file) throws InterruptedException {
+    Optional<VolumeRecord> volume = volume(file.volume());
+    long deadline = System.nanoTime() + SEARCH_TIMEOUT.toNanos();
+    InodePathResolver.NameLookup limited =
+        (partition, inode, directory, cookie) ->
+            System.nanoTime() - deadline < 0
+                ? findName(partition, inode, directory, cookie)
+                : Result.failed(Errno.ETIMEDOUT, "the search takes too long");
+    if (volume.isPresent()
+        && new InodePathResolver(limited, volume.get()).pathOf(file.inode())
+            instanceof Result.Ok<String>(String path)) {
+      return FileNameEncoding.quote(path) + " in volume " + volume.get().name();
+    }
+    return "file " + file;
+  }
+
+  @Override
+  public Optional<VolumeRecord> volume(VolumeId id) {
+    DirectoryView view = dirViewCache.view();
+    return view.protocol() < Protocol.NAMES ? Optional.empty() : view.volume(id);
+  }
+
+  @Override
+  public Result<NameFound> findName(PartitionId partition, long inode, long directory, long cookie)
+      throws InterruptedException {
+    return await(
+        () ->
+            entities.ask(
+                partition, r -> new VolumeCommand.FindName(inode, directory, cookie, r), TIMEOUT));
+  }
+
+  /** Waits for a request, which always ends with a reply or a timeout. */
+  private static <T> Result<T> await(Supplier<CompletionStage<Result<T>>> request)
+      throws InterruptedException {
+    CompletionStage<Result<T>> reply;
+    try {
+      reply = request.get();
+    } catch (RuntimeException e) { // the node is about to stop
+      return Result.failed(Errno.EIO, "no MRC is reachable: " + e.getMessage());
+    }
+    try {
+      return reply.toCompletableFuture().get();
+    } catch (ExecutionException e) {
+      return Result.failed(Errno.ETIMEDOUT, "an MRC does not answer");
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package io.troupe.osd.replica;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.osd.move.MigrationRequest;
+import io.troupe.osd.store.MigrationBlockReader;
+import io.troupe.osd.store.MigrationState;
+import io.troupe.osd.store.ObjectStoreException;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The remote calls and the timer that a replica needs for a migration. No method calls back into
+ * the core before it returns.
+ */
+interface MigrationTransport {
+  /**
+   * The transfer of one object to the target.
+   *
+   * @param ticket is passed back with the result
+   * @param view identifies the attempt to the target
+   * @param urgent it mirrors a change, so clients may be waiting for it
+   * @param blocks the blocks to send, or why the object cannot be looked up
+   */
+  record ObjectTransfer(
+      long ticket,
+      OsdId to,
+      long object,
+      int truncateEpoch,
+      int view,
+      boolean urgent,
+      Result<MigrationBlockReader> blocks) {
+    int sizeBytes() {
+      return blocks instanceof Result.Ok<MigrationBlockReader>(var export) ? export.sizeBytes() : 0;
+    }
+
+    List<MigrationBlockReader.Range> read(MemorySegment memory) throws ObjectStoreException {
+      return switch (blocks) {
+        case Result.Ok<MigrationBlockReader>(var export) -> export.read(memory);
+        case Result.Failed<MigrationBlockReader> f ->
+            throw new ObjectStoreException(f.errno(), f.detail());
+      };
+    }
+
+    /** The request that reproduces a range at the target. */
+    ObjectRequest request(FileId file, MigrationBlockReader.Range range) {
+      boolean isData = range.kind() == MigrationBlockReader.Kind.DATA;
+      return new ObjectRequest(
+          isData ? ObjectRequest.Kind.WRITE : ObjectRequest.Kind.PUNCH,
+          file,
+          object,
+          range.offset(),
+          (int) range.bytes().byteSize(),
+          truncateEpoch,
+          range.kind() == MigrationBlockReader.Kind.LOST
+              ? view | ReplicaMigrationHandler.LOST
+              : view);
+    }
+  }
+
+  /**
+   * Starts a transfer. {@link ReplicaCore#copyRead} follows the local read, and then {@link
+   * ReplicaCore#copied}.
+   */
+  void copy(ObjectTransfer objectTransfer);
+
+  /** Charges copied bytes to the OSD's rate limit; {@link ReplicaCore#paced} follows. */
+  void pace(long ticket, long bytes);
+
+  /** Sends a request; {@link ReplicaCore#onMigrationReply} follows. */
+  void ask(long ticket, MigrationRequest migrationRequest);
+
+  /** Forwards a request to the OSD that now has the data. */
+  void forward(MigrationState.Migrated where, ReplicaRequest request);
+
+  /** Schedules {@link ReplicaCore#onMigrationTimer}, replacing any earlier timer. */
+  void wakeMoveAfter(Duration delay);
+
+  /** The transport of a replica that cannot migrate. */
+  MigrationTransport NONE =
+      new MigrationTransport() {
+        @Override
+        public void copy(ObjectTransfer objectTransfer) {
+          throw new IllegalStateException("this replica cannot migrate");
+        }
+
+        @Override
+        public void pace(long ticket, long bytes) {}
+
+        @Override
+        public void ask(long ticket, MigrationRequest migrationRequest) {}
+
+        @Override
+        public void forward(MigrationState.Migrated where, ReplicaRequest request) {
+          request.refuse(Errno.EBUSY, "the data has migrated to OSD " + where.to());
+        }
+
+        @Override
+        public void wakeMoveAfter(Duration delay) {}
+      };
+}

@@ -1,0 +1,248 @@
+package io.troupe.osd.replica;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.stream.ObjectPosition;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.Tail;
+import io.troupe.osd.store.FileDataHandle;
+import io.troupe.osd.store.ObjectStoreException;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Executes a replica's writes: plain writes, appends, whose offset is chosen here, and replays of
+ * writes that an OSD may have lost. It owns the file's {@link WriteSequenceTracker} and {@link
+ * Tail}.
+ */
+final class ReplicaWriteHandler {
+  private final FileDataHandle objects;
+  private final ReplicaMigrationHandler replicaMigrationHandler;
+  private final WriteSequenceTracker writeSequenceTracker;
+  private Tail tail = new Tail(0);
+
+  ReplicaWriteHandler(
+      FileDataHandle objects,
+      ReplicaMigrationHandler replicaMigrationHandler,
+      Set<WriteSequenceTracker.ReplaySafetyRule> rules) {
+    this.objects = objects;
+    this.replicaMigrationHandler = replicaMigrationHandler;
+    this.writeSequenceTracker =
+        new WriteSequenceTracker(
+            objects.commitRecord(),
+            objects.incarnation(),
+            objects.isCommitRecordCurrent(),
+            objects.sequencer(),
+            rules);
+    objects.persistWithCommits(writeSequenceTracker::encode);
+  }
+
+  /**
+   * Executes a write and replies.
+   *
+   * @param isFull the index accepts no further objects
+   */
+  void write(ObjectIoTask task, boolean isFull) {
+    if (!task.responder().begin()) {
+      return; // the client has seen the request fail, or has retried it
+    }
+    ObjectRequest r = task.request();
+    if (replicaMigrationHandler.isStaleMigrationWrite(r.viewVersion())) {
+      task.responder().failed(Errno.ESTALE, "the write is from a superseded migration attempt");
+      return;
+    }
+    Optional<WriteSequenceTracker.ReplayDecision> replayDecision =
+        r.rewrite().map(w -> checkReplay(w, r));
+    if (replayDecision.isPresent()
+        && !(replayDecision.get() instanceof WriteSequenceTracker.ReplayDecision.Missing)) {
+      replyToReplay(task, replayDecision.get());
+      return;
+    }
+    if (r.truncateEpoch() < objects.truncateEpoch() && replayDecision.isEmpty()) {
+      task.responder()
+          .failed(
+              Errno.EAGAIN,
+              "the file was truncated: epoch "
+                  + objects.truncateEpoch()
+                  + ", the write's is "
+                  + r.truncateEpoch());
+      return;
+    }
+    if (isFull) {
+      task.responder().failed(Errno.ENOSPC, "no space for the object index");
+      return;
+    }
+    try {
+      objects.requireKnownEpoch(r.truncateEpoch());
+      if (replayDecision.isPresent()
+          && replayDecision.get()
+              instanceof WriteSequenceTracker.ReplayDecision.Missing(var parts)) {
+        applyReplay(task, parts);
+      } else if (r.append().isPresent()) {
+        append(task, r.append().get());
+      } else {
+        long rank = writeNow(task, false);
+        // Migration writes are whole blocks and holes are not data, so neither marks the end of the
+        // file.
+        if (!ReplicaMigrationHandler.isMigrationWrite(r.viewVersion())
+            && r.kind() != ObjectRequest.Kind.PUNCH) {
+          tail().written(r.object(), r.offsetInObject(), r.lengthBytes());
+        }
+        r.mtime().ifPresent(mtime -> objects.extendSyncedEnd(syncedEnd(r, mtime)));
+        task.responder().ok(MemorySegment.NULL, objects.incarnation(), rankForClient(rank));
+      }
+    } catch (ObjectStoreException e) {
+      task.responder().failed(e.errno(), e.detail());
+    }
+  }
+
+  private static SyncedEnd syncedEnd(ObjectRequest r, FileTime mtime) {
+    long end = ObjectPosition.of(r.object(), r.offsetInObject() + r.lengthBytes());
+    return new SyncedEnd(r.truncateEpoch(), end, mtime);
+  }
+
+  private long writeNow(ObjectIoTask task, boolean appended) throws ObjectStoreException {
+    ObjectRequest r = task.request();
+    put(r, r.offsetInObject(), task.payload());
+    return writeSequenceTracker.written(r.object(), r.offsetInObject(), r.lengthBytes(), appended);
+  }
+
+  private void put(ObjectRequest r, int offset, MemorySegment bytes) throws ObjectStoreException {
+    // First, because a write that fails may still have changed a part of its range.
+    replicaMigrationHandler.core().written(r.object(), offset, (int) bytes.byteSize());
+    if (ReplicaMigrationHandler.marksLost(r.viewVersion())) {
+      objects.markLost(r.object(), offset, (int) bytes.byteSize());
+    } else if (r.kind() == ObjectRequest.Kind.PUNCH) {
+      objects.punch(r.object(), offset, (int) bytes.byteSize());
+    } else {
+      objects.write(r.object(), offset, bytes);
+    }
+  }
+
+  /**
+   * Returns the rank, or 0 while replay is disabled. Clients keep only the writes that have a rank.
+   */
+  private long rankForClient(long rank) {
+    return objects.sequencer().isReplayEnabled() ? rank : 0;
+  }
+
+  // ---- write replay
+
+  private WriteSequenceTracker.ReplayDecision checkReplay(
+      ObjectRequest.Rewrite w, ObjectRequest r) {
+    WriteSequenceTracker.ReplayDecision replayDecision =
+        writeSequenceTracker.checkReplay(w, r.object(), r.offsetInObject(), r.lengthBytes());
+    return replayDecision
+                instanceof
+                WriteSequenceTracker.ReplayDecision.Missing(
+                    List<WriteSequenceTracker.MissingPart> parts)
+            && parts.stream()
+                .anyMatch(p -> tail().isPromised(r.object(), p.offset(), p.lengthBytes()))
+        ? new WriteSequenceTracker.ReplayDecision.Refused(
+            "the range is reserved for another append")
+        : replayDecision;
+  }
+
+  /** Replies to a replay that is refused or already applied. */
+  private void replyToReplay(
+      ObjectIoTask task, WriteSequenceTracker.ReplayDecision replayDecision) {
+    if (replayDecision instanceof WriteSequenceTracker.ReplayDecision.Refused(String why)) {
+      task.responder().failed(Errno.EEXIST, why);
+    } else {
+      long rank = task.request().rewrite().orElseThrow().applied();
+      task.responder().ok(MemorySegment.NULL, objects.incarnation(), rank);
+    }
+  }
+
+  /**
+   * Writes the missing parts, whatever their truncate epoch: ranges truncated since are already
+   * excluded.
+   */
+  private void applyReplay(ObjectIoTask task, List<WriteSequenceTracker.MissingPart> missing)
+      throws ObjectStoreException {
+    ObjectRequest r = task.request();
+    for (WriteSequenceTracker.MissingPart p : missing) {
+      long from = p.offset() - (long) r.offsetInObject();
+      put(r, p.offset(), task.payload().asSlice(from, p.lengthBytes()));
+      tail().written(r.object(), p.offset(), p.lengthBytes());
+    }
+    long rank = writeSequenceTracker.replayed(r.rewrite().orElseThrow(), r.object(), missing);
+    task.responder().ok(MemorySegment.NULL, objects.incarnation(), rank);
+  }
+
+  // ---- the end of the file
+
+  /** Returns the append state, which each truncate resets. */
+  private Tail tail() {
+    if (tail.truncateEpoch() != objects.truncateEpoch()) {
+      tail = new Tail(objects.truncateEpoch());
+    }
+    return tail;
+  }
+
+  private void append(ObjectIoTask task, ObjectRequest.Append a) throws ObjectStoreException {
+    ObjectRequest r = task.request();
+    long[] rank = {0};
+    long place =
+        tail()
+            .append(
+                r,
+                a,
+                new Tail.Target<ObjectStoreException>() {
+                  @Override
+                  public int contentEnd(int from) throws ObjectStoreException {
+                    return objects.content().endOf(r.object(), from);
+                  }
+
+                  @Override
+                  public boolean hasContent(int from, int length) throws ObjectStoreException {
+                    return objects.content().hasData(r.object(), from, length);
+                  }
+
+                  @Override
+                  public void write() throws ObjectStoreException {
+                    rank[0] = writeNow(task, true);
+                  }
+                });
+    task.responder().appended(place, objects.incarnation(), rankForClient(rank[0]));
+  }
+
+  /** Returns the append state built from the writes and appends since the entity started. */
+  Tail.Places appendReservations() {
+    return tail().places();
+  }
+
+  // ---- truncates and migrations
+
+  /** The file is about to be truncated. */
+  void beforeTruncate(ReplicaRequest.Truncate t) {
+    if (t.epoch() > objects.truncateEpoch()) {
+      writeSequenceTracker.truncated(t.sizeBytes(), t.location().striping().objectSizeBytes());
+    }
+  }
+
+  /** Prepares for the data that another OSD is about to send. */
+  void onMigrationStarted() {
+    writeSequenceTracker.resetForMigration();
+  }
+
+  /** Resets the append state, because all further data comes from the migration's source. */
+  void resetAppendState() {
+    tail = new Tail(objects.truncateEpoch()); // the file may have been here before
+  }
+
+  /** Takes over the source's append state at the end of a migration. */
+  void onOwnershipTaken(ReplicaRequest.TakeOwnership k) {
+    if (k.truncateEpoch() == objects.truncateEpoch()) {
+      tail().goOn(k.places());
+    }
+    writeSequenceTracker.resetForMigration();
+  }
+
+  void close() {
+    writeSequenceTracker.close();
+  }
+}

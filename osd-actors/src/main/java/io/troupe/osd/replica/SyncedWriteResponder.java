@@ -1,0 +1,60 @@
+package io.troupe.osd.replica;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.replica.Synced;
+import io.troupe.actors.stream.ObjectResponder;
+import java.lang.foreign.MemorySegment;
+import java.util.Optional;
+
+/**
+ * Holds back the reply to a write that asks for a sync, so that an fsync takes one round trip. If
+ * the sync fails, the write is acknowledged as unsynced: the client then sends a sync of its own,
+ * which reports the error.
+ */
+final class SyncedWriteResponder implements ObjectResponder {
+  private final ObjectResponder client;
+  private Optional<ReplicaRequest.Sync> sync = Optional.empty();
+
+  SyncedWriteResponder(ObjectResponder client) {
+    this.client = client;
+  }
+
+  /** The sync that sends the reply; empty unless the write has succeeded. */
+  Optional<ReplicaRequest.Sync> sync() {
+    return sync;
+  }
+
+  @Override
+  public boolean begin() {
+    return client.begin();
+  }
+
+  @Override
+  public void ok(MemorySegment bytes, long incarnation) {
+    ok(bytes, incarnation, 0);
+  }
+
+  @Override
+  public void ok(MemorySegment bytes, long incarnation, long rank) {
+    sync = Optional.of(new ReplicaRequest.Sync(false, result -> reply(result, incarnation, rank)));
+  }
+
+  private void reply(Result<Synced> result, long incarnation, long rank) {
+    if (result instanceof Result.Ok<Synced>(Synced synced) && synced.incarnation() == incarnation) {
+      client.synced(incarnation, rank);
+    } else {
+      client.ok(MemorySegment.NULL, incarnation, rank);
+    }
+  }
+
+  @Override
+  public void appended(long end, long incarnation) {
+    throw new IllegalStateException("an append cannot ask for a sync");
+  }
+
+  @Override
+  public void failed(Errno errno, String detail) {
+    client.failed(errno, detail);
+  }
+}

@@ -1,0 +1,741 @@
+package io.troupe.osd.store;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.replica.FormerOsd;
+import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.lsm.Durability;
+import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes and commits one file's objects on this OSD; {@link FileDataReader} reads them. Not
+ * thread-safe, except that calls of {@link ObjectReadPlan#read} may run concurrently with each
+ * other, though not with a write, truncate or delete.
+ *
+ * <p>One commit runs at a time, started by {@link #sync}, {@link #truncate}, {@link #delete} or
+ * {@link #purge}. When its stage completes, the owner calls {@link #committed}, {@link
+ * #notCommitted} after a refusal, or {@link #abandon} if the outcome is unknown. Reads and writes
+ * may run during a sync, and reads during a purge. Nothing may run during a truncate or delete,
+ * which takes effect in {@link #committed}.
+ *
+ * <p>A truncate or delete is one durable commit of bounded size, however large the file. The
+ * removed objects then count as deleted ({@link PendingTruncates}). {@link #purge} purges them from
+ * the index in steps, from the end, and resumes after a crash.
+ */
+public final class FileDataHandle {
+  /** How many former owners of a file's data are recorded. */
+  public static final int MAX_FORMER_OSDS = FileIndexRecord.MAX_FORMER_OSDS;
+
+  /** The commit in flight, with the state to apply when it completes. */
+  private sealed interface Commit {
+    /** There was nothing to do. */
+    record NoOp() implements Commit {}
+
+    record Sync() implements Commit {}
+
+    /** Truncate or delete. */
+    record Truncate(PurgeProgress purgeProgress, FileIndexRecord after) implements Commit {}
+
+    record Purge(PurgeProgress purgeProgress) implements Commit {}
+
+    record UpdateMigrationState(FileIndexRecord after) implements Commit {}
+  }
+
+  /**
+   * The result of one purge step.
+   *
+   * @param freed the blocks of the purged objects
+   * @param below objects from this one on have been examined
+   * @param isLast no truncated object remains
+   */
+  private record PurgeProgress(BlockExtentList freed, long below, boolean isLast) {}
+
+  private final ObjectStore store;
+  private final FileId file;
+  private final ChecksummedBlockIo checksummedBlockIo;
+  private final DirtyBlockMapTracker maps;
+  private final InlineDataPolicy inlineDataPolicy;
+  private final BlockWriter writer;
+  private final FileDataReader fileDataReader;
+  private final long incarnation;
+  private FileIndexRecord record;
+
+  /** The object below which {@link #purge} continues. */
+  private long purgeCursor = Long.MAX_VALUE;
+
+  private @Nullable Commit inFlight;
+  private boolean isClosed;
+  private final ObjectIndex.LastCommit lastCommit;
+  private boolean hasCommitRecord;
+  private @Nullable Supplier<byte[]> ownerStateSupplier;
+  private SyncedEnd syncedEnd;
+
+  /** Whether {@link BlockAllocationTracker} knows that this file may have uncommitted blocks. */
+  private boolean isPinned;
+
+  /** The last commit of changes included all of the file's blocks below this location. */
+  private long takenBelow;
+
+  FileDataHandle(
+      ObjectStore store, FileId file, FileIndexRecord record, ObjectIndex.LastCommit lastCommit) {
+    this.lastCommit = lastCommit;
+    this.hasCommitRecord = lastCommit.commitRecord().isPresent();
+    this.syncedEnd =
+        lastCommit.commitRecord().map(FileCommitRecord::syncedEnd).orElse(SyncedEnd.NONE);
+    this.store = store;
+    this.file = file;
+    this.checksummedBlockIo = new ChecksummedBlockIo(store, file);
+    this.maps =
+        new DirtyBlockMapTracker(file, store.blockMaps(), object -> load(this.record, object));
+    this.inlineDataPolicy = new InlineDataPolicy(store.inlineBudget());
+    this.writer = new BlockWriter(store, checksummedBlockIo, maps, inlineDataPolicy);
+    this.fileDataReader = new FileDataReader(this, store, file, maps);
+    this.record = record;
+    this.incarnation = store.incarnations().of(file);
+  }
+
+  private BlockMap load(FileIndexRecord by, long object) throws ObjectStoreException {
+    Optional<BlockMap> found = store.index().load(file, by, object);
+    if (found.isEmpty()) {
+      return BlockMap.create(by.truncateEpoch());
+    }
+    return by.pendingTruncates().isTruncated(object, found.get().creationEpoch())
+        ? BlockMap.createReplacing(found.get(), by.truncateEpoch())
+        : found.get();
+  }
+
+  public int truncateEpoch() {
+    return record.truncateEpoch();
+  }
+
+  /**
+   * Returns the incarnation. Unsynced writes survive while it stays the same; see {@link
+   * FileIncarnationTracker}.
+   */
+  public long incarnation() {
+    return incarnation;
+  }
+
+  /**
+   * Whether the file has lost writes while the OSD was running, which clients may have to replay.
+   */
+  public boolean hasLostWrites() {
+    return store.incarnations().hasLost(file);
+  }
+
+  /** Returns the source of write sequence numbers, which all files share. */
+  public WriteSequencer sequencer() {
+    return store.sequencer();
+  }
+
+  /** Returns the state that the previous owner stored with its last commit. */
+  public Optional<byte[]> commitRecord() {
+    return lastCommit.commitRecord().map(FileCommitRecord::ownerState);
+  }
+
+  /** Returns the synced end, including writes whose commit is pending. */
+  public SyncedEnd syncedEnd() {
+    return syncedEnd;
+  }
+
+  /** Records the end of a write, for the commit that makes the write durable. */
+  public void extendSyncedEnd(SyncedEnd ofWrite) {
+    syncedEnd = syncedEnd.and(ofWrite);
+  }
+
+  /** Whether the index cannot have lost a later commit record. */
+  public boolean isCommitRecordCurrent() {
+    return lastCommit.isLast();
+  }
+
+  /**
+   * Stores the owner's state atomically with each commit of writes.
+   *
+   * @param now called when a commit starts; its result must cover all writes so far
+   */
+  public void persistWithCommits(Supplier<byte[]> now) {
+    ownerStateSupplier = now;
+  }
+
+  private void commitRecord(FileIndexUpdate change, FileIndexRecord after) {
+    if (after.isDeleted()) {
+      if (hasCommitRecord) {
+        change.inlineDeletes().add(ObjectIndex.COMMIT_RECORD_OBJECT);
+      }
+    } else if (ownerStateSupplier != null) {
+      hasCommitRecord = true;
+      change
+          .inlinePuts()
+          .put(
+              ObjectIndex.COMMIT_RECORD_OBJECT,
+              new FileCommitRecord(syncedEnd, ownerStateSupplier.get()).encode());
+    }
+  }
+
+  /**
+   * Whether the file is deleted. It must then not be written, even if a client still has it open.
+   */
+  public boolean isDeleted() {
+    return record.isDeleted();
+  }
+
+  public MigrationState migrationState() {
+    return record.migrationState();
+  }
+
+  /** Returns the OSDs that had the data before, most recent first. */
+  public List<FormerOsd> formerOsds() {
+    return record.formerOsds();
+  }
+
+  /**
+   * Refuses a request that knows of a truncate which this store has lost, along with later changes.
+   *
+   * @throws ObjectStoreException EIO
+   */
+  public void requireKnownEpoch(int truncateEpoch) throws ObjectStoreException {
+    if (record.mayMissTruncates() && truncateEpoch > record.truncateEpoch()) {
+      throw new ObjectStoreException(
+          Errno.EIO,
+          "file "
+              + file
+              + " was truncated, but the object index has no record of that; remove it, or"
+              + " truncate it to zero and rewrite it");
+    }
+  }
+
+  public boolean isDirty() {
+    return !maps.dirty().isEmpty();
+  }
+
+  public int dirtyObjects() {
+    return maps.dirty().size();
+  }
+
+  /** Whether the changes fill a commit, by their number or by their inline bytes. */
+  public boolean fillsCommit(int maxObjects) {
+    return dirtyObjects() >= maxObjects || maps.inlineBytes() > store.index().maxBatchBytes() / 2;
+  }
+
+  /** Whether the last commit of the changes was refused. */
+  public boolean wasRefused() {
+    return maps.wasRefused();
+  }
+
+  /** Returns the reader of the file's data, synced or not. */
+  public FileDataReader content() {
+    return fileDataReader;
+  }
+
+  /** Runs a {@link FileIntegrityCheck}. Any thread may call it. */
+  public ReplicaExtents check(long first) throws ObjectStoreException {
+    return new FileIntegrityCheck(store, file).from(first);
+  }
+
+  /**
+   * Deletes other files of the same volume; see {@link BulkFileDeleter#deleteAll}. Any thread may
+   * call it.
+   */
+  public CompletionStage<List<Long>> deleteOthers(List<Long> inodes) {
+    return store
+        .delete(inodes.stream().map(inode -> new FileId(file.volume(), inode)).toList())
+        .thenApply(deleted -> deleted.stream().map(FileId::inode).toList());
+  }
+
+  /**
+   * Opens another file of the store exclusively, until it is {@linkplain #release released}. Any
+   * thread may call it.
+   *
+   * @return empty if that file has an owner or a commit in flight
+   */
+  public Optional<FileDataHandle> openOther(FileId other) throws ObjectStoreException {
+    return store.openExclusively(other);
+  }
+
+  /**
+   * Starts a {@link #sync} to stable storage of each given file. They share one force of their
+   * segments and, as far as they fit, one commit. Only their owner's thread may call it.
+   */
+  public List<CompletableFuture<Void>> syncTogether(List<FileDataHandle> files) {
+    return store
+        .groupCommitter()
+        .asOneGroup(
+            () -> files.stream().map(f -> f.sync(Durability.SYNC).toCompletableFuture()).toList());
+  }
+
+  FileIndexRecord record() {
+    return record;
+  }
+
+  ChecksummedBlockIo blocks() {
+    return checksummedBlockIo;
+  }
+
+  // ---- writing
+
+  /**
+   * Writes a range, which becomes durable with the next {@link #sync}.
+   *
+   * @throws ObjectStoreException ENOSPC, which leaves the range unchanged; or EIO, which leaves old
+   *     or new bytes
+   */
+  public void write(long object, int offset, MemorySegment data) throws ObjectStoreException {
+    if (data.byteSize() > 0) {
+      pin();
+      try {
+        writer.write(object, offset, data);
+      } finally {
+        unpinIfClean();
+      }
+    }
+  }
+
+  /** Zeroes a range and frees the blocks that it covers; otherwise as {@link #write}. */
+  public void punch(long object, int offset, int length) throws ObjectStoreException {
+    pin();
+    try {
+      writer.punch(object, offset, length);
+    } finally {
+      unpinIfClean();
+    }
+  }
+
+  /** Lets the blocks of a range read as EIO; otherwise as {@link #write}. */
+  public void markLost(long object, int offset, int length) throws ObjectStoreException {
+    writer.markLost(object, offset, length);
+  }
+
+  /**
+   * Lets syncs of up to 64 KiB go wholly through the log, if the store {@linkplain
+   * ObjectStore#stageSyncsWhen permits it}. The owner must then call {@link #destage} periodically
+   * while the file {@link #hasStagedBlocks}.
+   */
+  public void allowStaging() {
+    inlineDataPolicy.allowStaging();
+  }
+
+  /** Whether blocks wait in the index to be moved to a segment. */
+  public boolean hasStagedBlocks() {
+    return inlineDataPolicy.hasStaged();
+  }
+
+  /**
+   * Moves the staged blocks to segments. The data stays the same, but this counts as a write: no
+   * read may run concurrently, and the next {@link #sync} commits it.
+   */
+  public void destage() {
+    pin();
+    try {
+      writer.destage();
+    } finally {
+      unpinIfClean();
+    }
+  }
+
+  private void pin() {
+    if (!isPinned && store.isReplicated()) {
+      isPinned = true;
+      store.allocations().pin(this);
+    }
+  }
+
+  private void unpinIfClean() {
+    if (isPinned && inFlight == null && !isDirty()) {
+      isPinned = false;
+      store.allocations().release(this);
+    }
+  }
+
+  // ---- commits
+
+  /** Whether {@link #sync} would have anything to do. */
+  public boolean needsSync(Durability durability) {
+    return isDirty()
+        || (durability == Durability.SYNC && store.groupCommitter().hasUnsyncedCommits());
+  }
+
+  /**
+   * Starts to make all writes so far durable. Their blocks are no longer overwritten in place, so
+   * further writes may run at once.
+   *
+   * @param durability {@link Durability#INTERVAL} if the data only has to survive a process crash
+   */
+  public CompletionStage<Void> sync(Durability durability) {
+    requireNoCommit();
+    if (writer.damage().isPresent()) {
+      return CompletableFuture.failedFuture(writer.damage().get());
+    }
+    if (!isDirty()) {
+      inFlight = new Commit.NoOp();
+      return durability == Durability.SYNC
+          ? store.groupCommitter().syncLog()
+          : CompletableFuture.completedFuture(null);
+    }
+    // Replaced blocks may be freed only if no index that can survive a power loss references them.
+    Durability possible = maps.hasReplaced() ? Durability.SYNC : durability;
+    inFlight = new Commit.Sync();
+    FileIndexUpdate change = FileIndexUpdate.of(file, Optional.empty());
+    Set<Integer> segments = takeUnsaved(change, record);
+    if (durability != Durability.SYNC
+        && change.puts().size() > InlineDataPolicy.Limits.WITH_STAGING.perSync()) {
+      inlineDataPolicy
+          .appended(); // scattered writes that the client does not sync gain nothing from the log
+    }
+    return store.groupCommitter().submit(segments, change, false, possible);
+  }
+
+  /** Adds all writes since the last commit, and returns the segments to force. */
+  private Set<Integer> takeUnsaved(FileIndexUpdate change, FileIndexRecord after) {
+    takenBelow = store.allocations().end();
+    maps.beginCommit()
+        .forEach(
+            (object, map) -> {
+              map.seal();
+              change.put(object, map, after.storesCreationEpochs());
+            });
+    inlineDataPolicy.beginCommit();
+    commitRecord(change, after);
+    return maps.unforced();
+  }
+
+  private CompletionStage<Void> nothingToCommit() {
+    inFlight = new Commit.NoOp();
+    return CompletableFuture.completedFuture(null);
+  }
+
+  /** Whether the next truncate must wait until the pending ones are purged. */
+  public boolean mustPurgeFirst() {
+    return record.pendingTruncates().isFull();
+  }
+
+  /**
+   * Starts a truncate, which also syncs the remaining data. It has no effect unless the epoch is
+   * newer.
+   *
+   * @param sizeBytes the new size of the whole file; for an extending truncate the old size,
+   *     because data beyond it was never part of the file
+   * @throws ObjectStoreException if the last block cannot be read; no commit is started then
+   */
+  public CompletionStage<Void> truncate(int epoch, long sizeBytes, ReplicaLocation location)
+      throws ObjectStoreException {
+    requireNoCommit();
+    if (epoch <= record.truncateEpoch()) {
+      return nothingToCommit(); // that truncate is durable, or its epoch would not be known
+    }
+    if (writer.damage().isPresent()) {
+      inFlight = new Commit.NoOp();
+      return CompletableFuture.failedFuture(writer.damage().get());
+    }
+    pin();
+    try {
+      return truncateAt(epoch, sizeBytes, location);
+    } finally {
+      unpinIfClean();
+    }
+  }
+
+  private CompletionStage<Void> truncateAt(int epoch, long sizeBytes, ReplicaLocation location)
+      throws ObjectStoreException {
+    int objectSize = location.striping().objectSizeBytes();
+    long lastObject = sizeBytes == 0 ? -1 : (sizeBytes - 1) / objectSize;
+    int keptInLast = sizeBytes == 0 ? 0 : (int) (sizeBytes - lastObject * objectSize);
+    FileIndexRecord before =
+        record.mayMissTruncates() && epoch - 1 > record.truncateEpoch()
+            ? record.missingTruncates()
+            : record;
+    FileIndexRecord after =
+        store.losses().truncated(before.truncated(epoch, lastObject + 1), lastObject + 1);
+    BlockExtentList freed = maps.replacedBlocks();
+    Map<Long, BlockMap> changed = new HashMap<>(maps.dirty());
+    if (lastObject >= 0 && keptInLast < objectSize) {
+      BlockMap whole =
+          before.equals(record) || maps.dirty().containsKey(lastObject)
+              ? maps.peek(lastObject)
+              : load(before, lastObject);
+      if (!whole.isEmpty() || whole.isPossiblyIncomplete()) {
+        changed.put(lastObject, writer.truncate(lastObject, whole, keptInLast, freed));
+      }
+    }
+    return commitRemoval(after, lastObject, changed, freed);
+  }
+
+  /**
+   * Starts to delete the file. A tombstone then rejects writes for {@link
+   * ObjectStore#TOMBSTONE_RETENTION}.
+   */
+  public CompletionStage<Void> delete() throws ObjectStoreException {
+    requireNoCommit();
+    if (isDeleted()) {
+      return nothingToCommit();
+    }
+    return commitRemoval(
+        record.deleted(store.now()), -1, new HashMap<>(maps.dirty()), maps.replacedBlocks());
+  }
+
+  /**
+   * Starts the commit of a truncate or delete.
+   *
+   * @param lastObject the last object to keep
+   * @param changed the objects that differ from the index
+   * @param freed the blocks that these objects no longer use
+   */
+  private CompletionStage<Void> commitRemoval(
+      FileIndexRecord after, long lastObject, Map<Long, BlockMap> changed, BlockExtentList freed)
+      throws ObjectStoreException {
+    FileIndexUpdate puts = FileIndexUpdate.of(file, Optional.empty());
+    PurgeProgress purgeProgress =
+        collectTruncated(after, Long.MAX_VALUE, changed.keySet(), puts, freed);
+    FileIndexRecord last = purgeProgress.isLast() ? after.purged() : after;
+    FileIndexUpdate change = puts.with(record, last);
+    Set<Integer> segments = new HashSet<>();
+    changed.forEach(
+        (object, map) -> {
+          if (object > lastObject) {
+            map.addStoredTo(freed);
+          }
+          if (object > lastObject || map.isEmpty()) {
+            change.delete(object, map);
+          } else {
+            map.segmentsToForce(maps.unforced(), segments);
+            change.put(object, map, last.storesCreationEpochs());
+          }
+        });
+    commitRecord(change, last);
+    inFlight = new Commit.Truncate(purgeProgress, last);
+    // The tombstone of a file without data need not be durable at once.
+    boolean isIdle = last.isDeleted() && change.deletes().isEmpty() && freed.isEmpty();
+    return store
+        .groupCommitter()
+        .submit(segments, change, true, isIdle ? Durability.INTERVAL : Durability.SYNC);
+  }
+
+  /** Adds the deletion of one batch of truncated objects to a change. */
+  private PurgeProgress collectTruncated(
+      FileIndexRecord truncated,
+      long below,
+      Set<Long> unsaved,
+      FileIndexUpdate change,
+      BlockExtentList freed)
+      throws ObjectStoreException {
+    List<ObjectIndex.IndexedObject> found =
+        store
+            .index()
+            .last(file, truncated.pendingTruncates().first(), below, store.objectsPerStep());
+    for (ObjectIndex.IndexedObject s : found) {
+      if (!unsaved.contains(s.object())
+          && truncated.pendingTruncates().isTruncated(s.object(), s.map().creationEpoch())) {
+        change.delete(s.object(), s.map());
+        s.map().addStoredTo(freed);
+      }
+    }
+    boolean isLast = found.size() < store.objectsPerStep();
+    return new PurgeProgress(freed, isLast ? below : found.getLast().object(), isLast);
+  }
+
+  /** Whether truncated or deleted objects are still in the index. */
+  public boolean needsPurge() {
+    return !record.pendingTruncates().isEmpty();
+  }
+
+  /**
+   * Starts to purge one batch of truncated objects. The last step also commits the objects that
+   * replace truncated ones, or a crash would bring the old ones back.
+   */
+  public CompletionStage<Void> purge() throws ObjectStoreException {
+    requireNoCommit();
+    BlockExtentList freed = new BlockExtentList();
+    FileIndexUpdate deletes = FileIndexUpdate.of(file, Optional.empty());
+    PurgeProgress purgeProgress =
+        collectTruncated(record, purgeCursor, maps.dirty().keySet(), deletes, freed);
+    if (!purgeProgress.isLast()) {
+      inFlight = new Commit.Purge(purgeProgress);
+      return store.groupCommitter().submit(Set.of(), deletes, true, Durability.SYNC);
+    }
+    if (writer.damage().isPresent()) {
+      return CompletableFuture.failedFuture(writer.damage().get());
+    }
+    inFlight = new Commit.Purge(purgeProgress);
+    FileIndexUpdate change = deletes.with(record, record.purged());
+    Set<Integer> segments = takeUnsaved(change, record.purged());
+    return store.groupCommitter().submit(segments, change, true, Durability.SYNC);
+  }
+
+  /**
+   * Whether the tombstone is half expired. If the file is still accessed, call {@link
+   * #renewTombstone}.
+   */
+  public boolean isTombstoneOld() {
+    return record.deletedAt().orElse(Long.MAX_VALUE)
+        < store.now() - ObjectStore.TOMBSTONE_RETENTION.toSeconds() / 2;
+  }
+
+  /** Starts a commit that renews the tombstone. */
+  public CompletionStage<Void> renewTombstone() {
+    requireNoCommit();
+    FileIndexRecord again = record.withDeletionTime(store.now());
+    inFlight =
+        new Commit.Truncate(new PurgeProgress(new BlockExtentList(), purgeCursor, false), again);
+    FileIndexUpdate change = FileIndexUpdate.of(file, Optional.of(again));
+    return store.groupCommitter().submit(Set.of(), change, true, Durability.INTERVAL);
+  }
+
+  // ---- migration
+
+  /** Starts a synced commit of the migration state, which leaves the data unchanged. */
+  public CompletionStage<Void> commitMigrationState(MigrationState next) {
+    return commitMigrationState(next, record.formerOsds());
+  }
+
+  /** Commits the migration state with at most {@link #MAX_FORMER_OSDS} former owners. */
+  public CompletionStage<Void> commitMigrationState(
+      MigrationState next, List<FormerOsd> formerOsds) {
+    requireNoCommit();
+    FileIndexRecord after = record.withMigrationState(next, formerOsds);
+    inFlight = new Commit.UpdateMigrationState(after);
+    FileIndexUpdate change = FileIndexUpdate.of(file, Optional.empty()).with(record, after);
+    return store.groupCommitter().submit(Set.of(), change, true, Durability.SYNC);
+  }
+
+  /**
+   * Starts the commit that passes ownership to the target, which has all data, and removes the data
+   * here.
+   */
+  public CompletionStage<Void> switchOwnerTo(MigrationState.Migrated where)
+      throws ObjectStoreException {
+    requireNoCommit();
+    if (writer.damage().isPresent()) {
+      throw writer.damage().get();
+    }
+    return commitRemoval(
+        record.migrated(where), -1, new HashMap<>(maps.dirty()), maps.replacedBlocks());
+  }
+
+  /** Whether the file has any object, including unsynced and unpurged ones. */
+  public boolean hasObjects() throws ObjectStoreException {
+    return isDirty() || !store.index().last(file, 0, Long.MAX_VALUE, 1).isEmpty();
+  }
+
+  /**
+   * Starts the commit that makes this OSD a migration's target. The file must have no {@linkplain
+   * #hasObjects objects}.
+   */
+  public CompletionStage<Void> receive(MigrationState.Incoming from, int truncateEpoch)
+      throws ObjectStoreException {
+    requireNoCommit();
+    FileIndexRecord after =
+        store.losses().truncated(FileIndexRecord.incoming(from, truncateEpoch), 0);
+    return commitRemoval(after, -1, new HashMap<>(maps.dirty()), maps.replacedBlocks());
+  }
+
+  private void requireNoCommit() {
+    if (inFlight != null) {
+      throw new IllegalStateException("a commit of file " + file + " is under way");
+    }
+  }
+
+  private Commit takeCommit() {
+    Commit c = inFlight;
+    if (c == null) {
+      throw new IllegalStateException("no commit of file " + file + " is under way");
+    }
+    inFlight = null;
+    return c;
+  }
+
+  /** Applies the commit in flight after it has succeeded. */
+  public void committed() {
+    switch (takeCommit()) {
+      case Commit.NoOp() -> {}
+      case Commit.Sync() -> {
+        saved();
+        store.allocations().committedBelow(this, takenBelow);
+      }
+      case Commit.Truncate(PurgeProgress purgeProgress, FileIndexRecord after) -> {
+        maps.forget();
+        inlineDataPolicy.forget();
+        writer.forgetDamage();
+        record = after;
+        purgeCursor = purgeProgress.below();
+        store.segments().freePurged(file, purgeProgress.freed(), purgeProgress.isLast());
+        if (after.isDeleted()) {
+          var unused = inlineDataPolicy.takeStaged();
+          store.tombstoneSweeper().deleted();
+        }
+      }
+      case Commit.Purge(PurgeProgress purgeProgress) -> {
+        saved();
+        store.segments().freePurged(file, purgeProgress.freed(), purgeProgress.isLast());
+        purgeCursor = purgeProgress.below();
+        if (purgeProgress.isLast()) {
+          record = record.purged();
+        }
+      }
+      case Commit.UpdateMigrationState(FileIndexRecord after) ->
+          record = record.withMigrationState(after.migrationState(), after.formerOsds());
+    }
+    unpinIfClean();
+  }
+
+  private void saved() {
+    store.segments().free(maps.committed());
+    inlineDataPolicy.committed();
+  }
+
+  /** Handles a commit that the index has refused. Nothing has changed, and it can be retried. */
+  public void notCommitted() {
+    switch (takeCommit()) {
+      case Commit.NoOp n -> {}
+      case Commit.Truncate c -> {}
+      case Commit.UpdateMigrationState r -> {}
+      case Commit.Sync s -> unsaved();
+      case Commit.Purge c -> unsaved();
+    }
+    unpinIfClean();
+  }
+
+  private void unsaved() {
+    maps.notCommitted();
+    inlineDataPolicy.notCommitted();
+  }
+
+  /**
+   * Drops the unsynced data; the next incarnation tells writers so. This instance must not be used
+   * afterwards. The blocks are freed at the next start, because it is unknown which of them the
+   * index references.
+   */
+  public void abandon() {
+    maps.abandon();
+    inlineDataPolicy.forget();
+    store.incarnations().lost(file);
+  }
+
+  /**
+   * Releases the file. Uncommitted changes are {@linkplain #abandon abandoned}, or a later start
+   * would regard them as durable.
+   */
+  public void release() {
+    if (!isClosed) {
+      isClosed = true;
+      var unused = inlineDataPolicy.takeStaged();
+      if (inFlight != null || isDirty()) {
+        abandon();
+      }
+      if (isPinned) {
+        store.groupCommitter().afterCommitOf(file, () -> store.allocations().release(this));
+      }
+      store.left(file, record.hasPendingWork());
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.troupe.osd.store;
+
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.lsm.KeyRange;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.UUID;
+
+/**
+ * The big-endian keys of the object index. Block maps and inline records use {@code | volume uuid
+ * (16) | inode (8) | object (8) |}, and file records omit the object. Tombstones are grouped by
+ * 4,096 inodes: {@code | volume uuid (16) | inode / 4096 (8) |}.
+ */
+final class ObjectIndexKeys {
+  static final int FILE_BYTES = 24;
+
+  private ObjectIndexKeys() {}
+
+  private static ByteBuffer start(FileId f, int more) {
+    return ByteBuffer.allocate(FILE_BYTES + more)
+        .putLong(f.volume().uuid().getMostSignificantBits())
+        .putLong(f.volume().uuid().getLeastSignificantBits())
+        .putLong(f.inode());
+  }
+
+  static byte[] object(FileId f, long object) {
+    return start(f, 8).putLong(object).array();
+  }
+
+  /** The key of a staged block: the key of its object, and the block's number (2). */
+  static byte[] block(byte[] object, int block) {
+    return ByteBuffer.allocate(object.length + 2).put(object).putShort((short) block).array();
+  }
+
+  static byte[] file(FileId f) {
+    return start(f, 0).array();
+  }
+
+  /**
+   * Returns the key of the {@link TombstoneBitmap} record that covers a file. Inode numbers may be
+   * negative.
+   */
+  static byte[] tombstoneGroup(FileId f) {
+    return start(f, 0)
+        .putLong(16, Math.floorDiv(f.inode(), TombstoneBitmap.INODES_PER_RECORD))
+        .array();
+  }
+
+  static KeyRange objects(FileId f, long from, long below) {
+    return KeyRange.between(object(f, from), object(f, below));
+  }
+
+  /** Returns the highest object key under a file key. */
+  static byte[] lastOf(byte[] file) {
+    byte[] last = Arrays.copyOf(file, FILE_BYTES + 8);
+    Arrays.fill(last, file.length, last.length, (byte) 0xff);
+    return last;
+  }
+
+  /** The file of either kind of key. */
+  static FileId fileIn(byte[] key) {
+    ByteBuffer in = ByteBuffer.wrap(key);
+    return new FileId(new VolumeId(new UUID(in.getLong(), in.getLong())), in.getLong());
+  }
+
+  static long objectIn(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(FILE_BYTES);
+  }
+}

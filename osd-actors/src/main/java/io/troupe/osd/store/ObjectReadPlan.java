@@ -1,0 +1,75 @@
+package io.troupe.osd.store;
+
+import io.troupe.actors.stream.ReadRedirect;
+import io.troupe.actors.stream.TransferResult;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/** A range of an object with its block map. Another thread may perform the read. */
+public record ObjectReadPlan(
+    FileDataHandle owner, long object, int offset, int length, BlockMap map) {
+  private static final int BLOCK = BlockMap.BLOCK_BYTES;
+
+  /** Bytes of scratch space that {@link #read} needs. */
+  public int scratchBytes() {
+    int first = offset / BLOCK;
+    int last = (offset + length - 1) / BLOCK;
+    return (last - first + 1) * BLOCK;
+  }
+
+  /**
+   * Reads whole blocks into the scratch space and checks them.
+   *
+   * @return the range, a slice of the scratch space
+   * @throws ObjectStoreException EIO if a block cannot be read or does not verify
+   */
+  public MemorySegment read(MemorySegment scratch) throws ObjectStoreException {
+    int first = offset / BLOCK;
+    owner.blocks().read(object, map, first, scratchBytes() / BLOCK, scratch);
+    return scratch.asSlice(offset - (long) first * BLOCK, length);
+  }
+
+  /**
+   * Returns the range's locations in segments, for a redirect. Only the file's owner may call it.
+   *
+   * @return empty if the range is unaligned or too fragmented, or has a hole or a lost, inline or
+   *     unsynced block; also if a block has the checksum of zeros, since a reader could not tell
+   *     that a member lacks it
+   */
+  public Optional<List<ReadRedirect.BlockRun>> segmentRuns() {
+    int end = Math.ceilDiv(offset + length, BLOCK);
+    List<ReadRedirect.BlockRun> runs = new ArrayList<>();
+    for (int b = offset / BLOCK; b < end; ) {
+      int n = 0;
+      while (b + n < end && isSettled(b + n) && map.location(b + n) == map.location(b) + n) {
+        n++;
+      }
+      if (n == 0 || runs.size() == ReadRedirect.MAX_RUNS || offset % BLOCK != 0) {
+        return Optional.empty();
+      }
+      int first = b;
+      int[] checksums = IntStream.range(0, n).map(i -> map.checksum(first + i)).toArray();
+      long at = map.location(b);
+      runs.add(new ReadRedirect.BlockRun(BlockMap.segmentOf(at), BlockMap.blockOf(at), checksums));
+      b += n;
+    }
+    return Optional.of(runs);
+  }
+
+  private boolean isSettled(int block) {
+    return map.isStored(block)
+        && !map.isLost(block)
+        && !map.isFresh(block)
+        && !map.hasChecksumOfZeros(block);
+  }
+
+  /** Returns the metadata of the read's reply. */
+  public TransferResult replyMetadata() {
+    // Truncates wait for reads.
+    return new TransferResult(
+        length, owner.incarnation(), owner.truncateEpoch(), owner.sequencer().isUnique() ? 1 : 0);
+  }
+}

@@ -1,0 +1,98 @@
+package io.troupe.osd.store;
+
+import io.troupe.lsm.Cursor;
+import io.troupe.lsm.Durability;
+import io.troupe.lsm.Index;
+import io.troupe.lsm.KeyRange;
+import io.troupe.lsm.WriteBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Derives from an object index which blocks a copy should hold. It needs no open store, so
+ * followers use it too. Reads fail with {@link StoreException}. Thread-safe.
+ */
+public final class ReferencedBlockIndex {
+  /** The name of the index that holds the block maps. */
+  public static final String OBJECTS = "osd.object";
+
+  /** Receives a range of locations within one segment. */
+  @FunctionalInterface
+  public interface RunVisitor {
+    void run(long from, long below);
+  }
+
+  /** The key and the encoded block map of an object. */
+  public record Entry(byte[] key, byte[] value) {
+    /** An object without blocks. */
+    public static Entry deleted(byte[] key) {
+      return new Entry(key, BlockMap.create(0).encode(false));
+    }
+
+    /** Visits the blocks that lie in segments. */
+    public void forEachRun(RunVisitor visitor) {
+      BlockMap.visitStored(ByteBuffer.wrap(value), (from, n) -> visitor.run(from, from + n));
+    }
+
+    /** The location after the highest block, or 0 if no block lies in a segment. */
+    public long end() {
+      long[] end = {0};
+      forEachRun((from, below) -> end[0] = Math.max(end[0], below));
+      return end[0];
+    }
+
+    /** The key from which a scan continues after this object. */
+    public byte[] successor() {
+      return Arrays.copyOf(key, key.length + 1);
+    }
+  }
+
+  private final IndexRecordStore indexRecordStore;
+  private final Index objects;
+  private final Index store;
+
+  public ReferencedBlockIndex(IndexRecordStore indexRecordStore) {
+    this.indexRecordStore = indexRecordStore;
+    this.objects = indexRecordStore.index(OBJECTS);
+    this.store = indexRecordStore.index("osd.store");
+  }
+
+  /** Reads objects in key order. Fewer than the limit are returned only at the end of the index. */
+  public List<Entry> scan(byte[] from, int limit) {
+    List<Entry> found = new ArrayList<>();
+    try (Cursor cursor = cursor(from)) {
+      while (found.size() < limit && cursor.next()) {
+        found.add(new Entry(cursor.key(), cursor.value()));
+      }
+    }
+    return found;
+  }
+
+  Cursor cursor(byte[] from) {
+    return indexRecordStore.cursor(objects, KeyRange.from(from));
+  }
+
+  public Optional<Entry> get(byte[] key) {
+    return indexRecordStore.get(objects, key).map(value -> new Entry(key, value));
+  }
+
+  /** Empty until a master of this release has served the set. */
+  public Optional<ReplicaSetCheckpoint> checkpoint() {
+    return indexRecordStore.get(store, ReplicaSetCheckpoint.KEY).map(ReplicaSetCheckpoint::decode);
+  }
+
+  CompletionStage<Long> commit(ReplicaSetCheckpoint checkpoint) {
+    return indexRecordStore.commit(
+        new WriteBatch().put(store, ReplicaSetCheckpoint.KEY, checkpoint.encode()).reclaiming(),
+        Durability.SYNC);
+  }
+
+  /** Segments with lower numbers may hold data that the index has lost, and must be kept whole. */
+  public int firstReclaimableSegment() {
+    return ObjectStoreIdentity.lossesIn(indexRecordStore).firstReclaimableSegment();
+  }
+}

@@ -1,0 +1,86 @@
+package io.troupe.osd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.metrics.ClientOperationMetrics;
+import io.troupe.actors.metrics.OperationKind;
+import io.troupe.actors.metrics.OperationOutcome;
+import io.troupe.actors.stream.ObjectBatch;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectRequest.Kind;
+import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.osd.replica.ObjectIoTask;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+final class ClientIoMeterTest {
+  private static final VolumeId VOLUME = new VolumeId(new UUID(7, 7));
+
+  private final ClientOperationMetrics activity = new ClientOperationMetrics();
+
+  private static final class Client implements ObjectResponder {
+    @Override
+    public boolean begin() {
+      return false;
+    }
+
+    @Override
+    public void ok(MemorySegment bytes, long incarnation) {}
+
+    @Override
+    public void appended(long end, long incarnation) {}
+
+    @Override
+    public void failed(Errno errno, String detail) {}
+  }
+
+  private static MemorySegment bytes(int length) {
+    return MemorySegment.ofArray(new byte[length]);
+  }
+
+  private static ObjectRequest request(Kind kind, int length, int view) {
+    return new ObjectRequest(kind, new FileId(VOLUME, length), 0, 0, length, 0, view);
+  }
+
+  private static Optional<ObjectBatch.MemberResult> served(int length) {
+    return Optional.of(new ObjectBatch.MemberResult(0, 0, 0, bytes(length)));
+  }
+
+  private ObjectResponder meter(ObjectRequest request, MemorySegment payload) {
+    return new ClientIoMeter(activity)
+        .meter(new ObjectIoTask(request, payload, new Client()))
+        .responder();
+  }
+
+  @Test
+  void countsTheServedMembersOfABatch() {
+    ObjectBatch batch = new ObjectBatch();
+    for (ObjectRequest r :
+        List.of(request(Kind.READ, 10, 0), request(Kind.READ, 20, 0), request(Kind.WRITE, 40, 0))) {
+      assertThat(batch.add(new ObjectBatch.Member(r, bytes(r.lengthBytes())))).isTrue();
+    }
+
+    meter(batch.request(), ObjectBatch.payloadOf(batch.encode()))
+        .ok(ObjectBatch.encodeReply(List.of(served(10), Optional.empty(), served(0))), 0);
+
+    assertThat(activity.readBytes().sum()).isEqualTo(10);
+    assertThat(activity.writtenBytes().sum()).isEqualTo(40);
+  }
+
+  @Test
+  void copiesAndLateWritesAddNoBytes() {
+    meter(request(Kind.WRITE, 10, ObjectRequest.COPIES), bytes(10)).ok(bytes(0), 0);
+    ObjectResponder late = meter(request(Kind.WRITE, 10, 0), bytes(10));
+    assertThat(late.begin()).isFalse();
+    late.failed(Errno.EIO, "a second reply");
+
+    assertThat(activity.writtenBytes().sum()).isZero();
+    assertThat(activity.stats(OperationKind.WRITE).count(OperationOutcome.ERROR)).isOne();
+  }
+}

@@ -1,0 +1,205 @@
+package io.troupe.osd.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.access.AccessBits;
+import io.troupe.actors.access.Capability;
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ReadRedirect;
+import java.lang.foreign.MemorySegment;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+final class CapabilityVerifierTest {
+  private static final NodeId MRC = new NodeId(new UUID(1, 1));
+  private static final OsdId OSD = new OsdId(new UUID(2, 2));
+  private static final FileId FILE = new FileId(new VolumeId(new UUID(3, 3)), 17);
+  private static final byte[] SECRET = new byte[32];
+  private static final CertificateSubject LIMITED =
+      CertificateSubject.newUntrustedClient(
+          "pc", new Grant(false, Optional.empty(), Optional.empty(), false));
+
+  private final List<String> logged = new ArrayList<>();
+  private Instant now = Instant.ofEpochSecond(1_000_000);
+  private final CapabilityVerifier capabilityVerifier =
+      new CapabilityVerifier(
+          OSD,
+          (signer, number) ->
+              CompletableFuture.completedFuture(
+                  signer.equals(MRC) && number == 1
+                      ? Result.ok(SECRET)
+                      : Result.failed(Errno.ENOENT)),
+          () -> now,
+          logged::add);
+
+  private static final class RecordingResponder implements ObjectResponder {
+    private final CertificateSubject untrustedClient;
+    private boolean isOk;
+
+    RecordingResponder(CertificateSubject untrustedClient) {
+      this.untrustedClient = untrustedClient;
+    }
+
+    @Override
+    public Optional<CertificateSubject> untrustedClient() {
+      return Optional.of(untrustedClient);
+    }
+
+    @Override
+    public boolean begin() {
+      return true;
+    }
+
+    @Override
+    public void ok(MemorySegment bytes, long incarnation) {
+      isOk = true;
+    }
+
+    @Override
+    public void appended(long end, long incarnation) {
+      throw new AssertionError("nothing is carried out here");
+    }
+
+    @Override
+    public void failed(Errno errno, String detail) {
+      assertThat(errno).isEqualTo(Errno.EACCES);
+    }
+  }
+
+  private static byte[] signedAt(Instant then) {
+    return new Capability(
+            MRC,
+            1,
+            LIMITED.uuid(),
+            FILE,
+            AccessBits.READ,
+            1,
+            then.plus(Capability.VALIDITY),
+            List.of(OSD))
+        .signed(SECRET);
+  }
+
+  private boolean presents(byte[] signed) {
+    RecordingResponder recordingResponder = new RecordingResponder(LIMITED);
+    assertThat(
+            capabilityVerifier.admit(
+                request(ObjectRequest.Kind.SHOW, FILE, 0),
+                MemorySegment.ofArray(signed),
+                recordingResponder))
+        .isFalse();
+    return recordingResponder.isOk;
+  }
+
+  private static ObjectRequest request(ObjectRequest.Kind kind, FileId file, int view) {
+    return new ObjectRequest(kind, file, 0, 0, 1, 0, view);
+  }
+
+  private boolean admits(CertificateSubject untrustedClient, ObjectRequest request) {
+    return capabilityVerifier.admit(
+        request, MemorySegment.NULL, new RecordingResponder(untrustedClient));
+  }
+
+  @Test
+  void capabilityExpiresWithinAMinuteAndCannotBeReused() {
+    byte[] signed = signedAt(now);
+    ObjectRequest read = request(ObjectRequest.Kind.READ, FILE, 1);
+    assertThat(presents(signed)).isTrue();
+    assertThat(admits(LIMITED, read)).isTrue();
+    assertThat(admits(LIMITED, read.of(1))).as("of a set").isFalse();
+
+    now = now.plusSeconds(51);
+
+    assertThat(admits(LIMITED, read)).isFalse();
+    assertThat(presents(signed)).isFalse();
+  }
+
+  @Test
+  void aCapabilityForARunCoversExactlyItsFiles() {
+    FileId before = new FileId(FILE.volume(), FILE.inode() - 1);
+    Capability run =
+        new Capability(
+            MRC,
+            1,
+            LIMITED.uuid(),
+            before,
+            AccessBits.WRITE,
+            1,
+            now.plus(Capability.VALIDITY),
+            List.of(OSD),
+            3);
+
+    assertThat(presents(run.signed(SECRET))).isTrue();
+
+    assertThat(
+            LongStream.rangeClosed(-1, 3)
+                .mapToObj(i -> new FileId(FILE.volume(), before.inode() + i))
+                .map(file -> admits(LIMITED, request(ObjectRequest.Kind.WRITE, file, 1))))
+        .containsExactly(false, true, true, true, false);
+  }
+
+  @Test
+  void eachMemberOfABatchNeedsItsOwnCapability() {
+    FileId root = new FileId(FILE.volume(), FileId.ROOT_INODE);
+    Optional<CertificateSubject> untrustedClient = Optional.of(LIMITED);
+    assertThat(presents(signedAt(now))).isTrue();
+
+    assertThat(admits(LIMITED, request(ObjectRequest.Kind.BATCH, root, 0))).isTrue();
+
+    assertThat(
+            capabilityVerifier.permits(untrustedClient, request(ObjectRequest.Kind.READ, FILE, 1)))
+        .isTrue();
+    assertThat(
+            capabilityVerifier.permits(untrustedClient, request(ObjectRequest.Kind.WRITE, FILE, 1)))
+        .isFalse();
+    assertThat(
+            capabilityVerifier.permits(untrustedClient, request(ObjectRequest.Kind.READ, root, 1)))
+        .isFalse();
+  }
+
+  @Test
+  void reportsClockSkewOfAnHour() {
+    assertThat(presents(signedAt(now.plusSeconds(3600)))).isFalse();
+    assertThat(presents(signedAt(now.minusSeconds(3600)))).isFalse();
+
+    assertThat(logged).hasSize(2).allMatch(cause -> cause.contains("the clock of its MRC"));
+  }
+
+  @Test
+  void rejectsModifiedOrTruncatedCapability() {
+    byte[] signed = signedAt(now);
+
+    for (int bit = 0; bit < signed.length * Byte.SIZE; bit++) {
+      byte[] changed = signed.clone();
+      changed[bit / Byte.SIZE] ^= (byte) (1 << (bit % Byte.SIZE));
+      assertThat(presents(changed)).as("bit %d", bit).isFalse();
+      assertThat(presents(Arrays.copyOf(signed, bit / Byte.SIZE))).isFalse();
+    }
+  }
+
+  @Test
+  void unrestrictedKeyNeedsNoCapabilityButCannotActAsOsd() {
+    CertificateSubject full = CertificateSubject.newUntrustedClient("operator", Grant.ALL);
+
+    assertThat(admits(full, request(ObjectRequest.Kind.WRITE, FILE, 1))).isTrue();
+    assertThat(admits(full, request(ObjectRequest.Kind.WRITE, FILE, ObjectRequest.COPIES)))
+        .isFalse();
+    assertThat(admits(full, request(ObjectRequest.Kind.WRITE, ReadRedirect.segment(1, 1), 0)))
+        .isFalse();
+  }
+}

@@ -1,0 +1,205 @@
+package io.troupe.osd.move;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.ReplicasStatus;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.FilesFound;
+import io.troupe.testkit.Eventually;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class OsdDrainerTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final VolumeId VOLUME = new VolumeId(new UUID(1, 2));
+
+  /** Has two partitions. A file's migration finishes at the third request. */
+  private static final class FakeMrcClient implements OsdDrainer.MrcClient {
+    final ConcurrentSkipListSet<Long> files = new ConcurrentSkipListSet<>();
+    final Map<Long, Integer> asked = new ConcurrentHashMap<>();
+
+    /** Fixed replies, by inode. */
+    final Map<Long, Result<ReplicasStatus>> refused = new ConcurrentHashMap<>();
+
+    /** Whether each round's first request to a partition fails. */
+    volatile boolean failsFirstRequest;
+
+    final Set<PartitionId> known = ConcurrentHashMap.newKeySet();
+
+    @Override
+    public Optional<String> unavailableReason() {
+      return Optional.empty();
+    }
+
+    @Override
+    public String describe(FileId file) {
+      return "/file" + file.inode();
+    }
+
+    @Override
+    public List<PartitionId> partitions() {
+      known.clear();
+      return List.of(new PartitionId(VOLUME, 0), new PartitionId(VOLUME, 1));
+    }
+
+    @Override
+    public Result<FilesFound> find(PartitionId partition, long afterInode) {
+      if (failsFirstRequest && known.add(partition)) {
+        return Result.failed(Errno.ETIMEDOUT, "an MRC does not answer");
+      }
+      long first = (long) partition.number() << PartitionId.INODE_BITS;
+      List<Long> some =
+          files.tailSet(Math.max(afterInode, first), false).stream()
+              .filter(f -> f >> PartitionId.INODE_BITS == partition.number())
+              .limit(10)
+              .toList();
+      return Result.ok(
+          new FilesFound(some, some.isEmpty() ? afterInode : some.getLast(), some.size() < 10));
+    }
+
+    @Override
+    public Result<ReplicasStatus> move(FileId file) {
+      Result<ReplicasStatus> refusal = refused.get(file.inode());
+      if (refusal != null) {
+        return refusal;
+      }
+      boolean isDone = asked.merge(file.inode(), 1, Integer::sum) == 3;
+      if (isDone) {
+        files.remove(file.inode());
+      }
+      return Result.ok(new ReplicasStatus(1, isDone ? 1 : 0, 5));
+    }
+  }
+
+  private final FakeMrcClient fakeMrcClient = new FakeMrcClient();
+  private final OsdDrainer osdDrainer = new OsdDrainer(fakeMrcClient);
+
+  @AfterEach
+  void end() {
+    osdDrainer.cancel();
+  }
+
+  private void files(int number) {
+    for (long i = 1; i <= number; i++) {
+      fakeMrcClient.files.add(i);
+      fakeMrcClient.files.add((1L << PartitionId.INODE_BITS) + i);
+    }
+  }
+
+  private void awaitEmpty() {
+    Eventually.holds(
+        "it is empty",
+        TIMEOUT,
+        () -> {
+          osdDrainer.begin(false);
+          return osdDrainer.isDone();
+        });
+  }
+
+  @Test
+  void continuesUntilNoFileIsLeft() {
+    files(25);
+
+    awaitEmpty();
+
+    assertThat(fakeMrcClient.files).isEmpty();
+    assertThat(fakeMrcClient.asked).hasSize(50);
+    assertThat(osdDrainer.blockedReason()).isEmpty();
+  }
+
+  /** This happens just after an MRC failover. */
+  @Test
+  void retriesAFailedListing() {
+    files(3);
+    fakeMrcClient.failsFirstRequest = true;
+
+    awaitEmpty();
+
+    assertThat(fakeMrcClient.files).isEmpty();
+  }
+
+  @Test
+  void finishedDrainStaysFinishedDuringShutdown() {
+    awaitEmpty();
+
+    osdDrainer.stop();
+    assertThat(osdDrainer.isDone()).isTrue();
+
+    osdDrainer.cancel();
+    assertThat(osdDrainer.isDone()).isFalse();
+  }
+
+  @Test
+  void reportsWhyTheDrainIsBlocked() {
+    files(3);
+    fakeMrcClient.refused.put(2L, Result.failed(Errno.EIO, "a block is damaged"));
+
+    Eventually.holds(
+        "one file stays",
+        TIMEOUT,
+        () -> {
+          osdDrainer.begin(true);
+          return osdDrainer.blockedReason().isPresent();
+        });
+
+    assertThat(osdDrainer.blockedReason()).hasValue("/file2: a block is damaged");
+    assertThat(osdDrainer.isDone()).isFalse();
+    assertThat(fakeMrcClient.files).containsExactly(2L);
+  }
+
+  /** The target of the stalled files has failed. */
+  @Test
+  void stalledFilesDoNotBlockOthers() {
+    files(40);
+    for (long i = 1; i <= 20; i++) {
+      fakeMrcClient.refused.put(i, Result.ok(new ReplicasStatus(1, 0, 5)));
+    }
+    OsdDrainer impatient = new OsdDrainer(fakeMrcClient, 2);
+
+    Eventually.holds(
+        "all others are gone",
+        TIMEOUT,
+        () -> {
+          impatient.begin(true);
+          return fakeMrcClient.files.size() == 20 && impatient.blockedReason().isPresent();
+        });
+
+    assertThat(impatient.blockedReason())
+        .hasValueSatisfying(w -> assertThat(w).contains("makes no progress"));
+    assertThat(impatient.isDone()).isFalse();
+    impatient.cancel();
+  }
+
+  /** The delay gives pending deletions time to finish. */
+  @Test
+  void orphanedDataIsReportedAfterADelay() {
+    Eventually.holds(
+        "no file is here",
+        TIMEOUT,
+        () -> {
+          osdDrainer.begin(true);
+          return osdDrainer.isDone();
+        });
+    assertThat(osdDrainer.blockedReason()).isEmpty();
+
+    for (int i = 0; i < 10; i++) {
+      osdDrainer.begin(true);
+    }
+    assertThat(osdDrainer.blockedReason())
+        .hasValueSatisfying(w -> assertThat(w).contains("no volume"));
+    osdDrainer.begin(false);
+    assertThat(osdDrainer.blockedReason()).isEmpty();
+  }
+}

@@ -1,0 +1,345 @@
+package io.troupe.osd.replica;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.Synced;
+import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.osd.OsdSettings;
+import io.troupe.osd.move.MigrationRequest;
+import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.store.FileDataHandle;
+import io.troupe.osd.store.MigrationBlockReader;
+import io.troupe.osd.store.MigrationState;
+import io.troupe.osd.store.ObjectReadPlan;
+import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.SimObjectStore;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * A simulated OSD for migration tests, with its own disk and log. It runs one file's real core over
+ * the real object store, and can be killed, lose power, or stop the replica cleanly.
+ */
+final class SimMigrationOsd {
+  private static final OsdSettings SETTINGS =
+      new OsdSettings(1 << 20, 0, 1 << 20, Duration.ofSeconds(5), 4, 50, 10, Duration.ofSeconds(3));
+
+  /** Carries requests and data between OSDs. */
+  interface Network {
+    void ask(SimMigrationOsd from, int generation, long ticket, MigrationRequest migrationRequest);
+
+    void copy(
+        SimMigrationOsd from,
+        int generation,
+        MigrationTransport.ObjectTransfer objectTransfer,
+        List<MigrationBlockReader.Range> ranges);
+
+    void forward(SimMigrationOsd from, MigrationState.Migrated where, ReplicaRequest request);
+  }
+
+  final OsdId id;
+  final SimObjectStore store;
+  private final FileId file;
+  private final Random random;
+  private final Network network;
+  private final MigrationSafetyRules rules;
+  private final Deque<Runnable> events = new ArrayDeque<>();
+  private final Deque<Runnable> reads = new ArrayDeque<>();
+  private ReplicaCore core;
+  private FileDataHandle objects;
+  private boolean timer;
+  private boolean moveTimer;
+
+  /** How long the timer of a migration really takes. */
+  Duration moveTick = Duration.ofMillis(200);
+
+  private boolean stopping;
+  private int generation;
+
+  SimMigrationOsd(
+      int number, FileId file, Random random, Network network, MigrationSafetyRules rules)
+      throws Exception {
+    this.id = new OsdId(new UUID(1, number));
+    this.file = file;
+    this.random = random;
+    this.network = network;
+    this.rules = rules;
+    this.store =
+        SimObjectStore.stepwise(
+            random.nextLong(),
+            0,
+            random.nextBoolean() ? 0 : 1000,
+            random.nextBoolean() ? 1000 : 1 << 20);
+    if (random.nextBoolean()) {
+      store.stage(0, 6, 8);
+    }
+    this.objects = open();
+    this.core = begin();
+  }
+
+  private FileDataHandle open() throws ObjectStoreException {
+    store.hold(false); // the inode number may have to be recorded first
+    FileDataHandle opened = store.open(file);
+    store.hold(true);
+    return opened;
+  }
+
+  private ReplicaCore begin() {
+    events.clear();
+    reads.clear();
+    timer = false;
+    moveTimer = false;
+    stopping = false;
+    generation++;
+    SimEffects simEffects = new SimEffects(generation);
+    core = new ReplicaCore(objects, SETTINGS, simEffects, simEffects, rules);
+    core.begin();
+    return core;
+  }
+
+  @Override
+  public String toString() {
+    return id
+        + " "
+        + objects.migrationState()
+        + " epoch "
+        + objects.truncateEpoch()
+        + (objects.isDeleted() ? " deleted" : "")
+        + (stopping ? " stopping" : "")
+        + " events "
+        + events.size()
+        + " reads "
+        + reads.size()
+        + " "
+        + core;
+  }
+
+  int generation() {
+    return generation;
+  }
+
+  MigrationState residence() {
+    return objects.migrationState();
+  }
+
+  long incarnation() {
+    return objects.incarnation();
+  }
+
+  boolean isDeleted() {
+    return objects.isDeleted();
+  }
+
+  void submit(ReplicaRequest request) {
+    core.submit(request);
+  }
+
+  /** Converts a migration request of this OSD to the request that the target receives. */
+  ReplicaRequest requestFor(MigrationRequest migrationRequest, Consumer<Result<Long>> answer) {
+    Consumer<Result<Done>> done = result -> answer.accept(result.map(d -> 0L));
+    return switch (migrationRequest) {
+      case MigrationRequest.PrepareTarget q ->
+          new ReplicaRequest.PrepareTarget(q.number(), q.truncateEpoch(), Optional.of(id), done);
+      case MigrationRequest.Truncate q ->
+          new ReplicaRequest.Truncate(q.epoch(), q.sizeBytes(), q.location(), done);
+      case MigrationRequest.Sync _ ->
+          new ReplicaRequest.Sync(false, result -> answer.accept(result.map(Synced::incarnation)));
+      case MigrationRequest.TakeOwnership q ->
+          new ReplicaRequest.TakeOwnership(
+              q.number(), q.truncateEpoch(), q.places(), q.formerOsdsIncluding(id), done);
+      case MigrationRequest.Discard q ->
+          new ReplicaRequest.Discard(q.number(), Optional.of(id), done);
+      case MigrationRequest.Delete _ -> new ReplicaRequest.Delete(done);
+      case MigrationRequest.NotifyMrc _ ->
+          throw new IllegalArgumentException("this goes to the MRC");
+    };
+  }
+
+  /** Delivers an event, unless the core that it is meant for has been replaced. */
+  void deliver(int expectedGeneration, Consumer<ReplicaCore> event) {
+    if (expectedGeneration == generation) {
+      event.accept(core);
+    }
+  }
+
+  private final class SimEffects implements ReplicaCore.ReplicaEffects, MigrationTransport {
+    private final int ownGeneration;
+
+    SimEffects(int ownGeneration) {
+      this.ownGeneration = ownGeneration;
+    }
+
+    private void later(Runnable event) {
+      if (ownGeneration == generation) {
+        events.add(event);
+      }
+    }
+
+    @Override
+    public void read(ObjectReadPlan range, ObjectResponder answer) {
+      reads.add(
+          () -> {
+            if (answer.begin()) {
+              try {
+                MemorySegment scratch = MemorySegment.ofArray(new byte[range.scratchBytes()]);
+                answer.ok(range.read(scratch), range.owner().incarnation());
+              } catch (ObjectStoreException e) {
+                answer.failed(e.errno(), e.detail());
+              }
+            }
+            core.readDone();
+          });
+    }
+
+    @Override
+    public void copy(ObjectTransfer objectTransfer) {
+      reads.add(
+          () -> {
+            if (objectTransfer.truncateEpoch() != objects.truncateEpoch()) {
+              throw new AssertionError("a truncate has freed blocks that are being read");
+            }
+            try {
+              MemorySegment memory = MemorySegment.ofArray(new byte[objectTransfer.sizeBytes()]);
+              network.copy(
+                  SimMigrationOsd.this, ownGeneration, objectTransfer, objectTransfer.read(memory));
+            } catch (ObjectStoreException e) {
+              later(
+                  () ->
+                      core.copied(
+                          objectTransfer.ticket(),
+                          objectTransfer.object(),
+                          0,
+                          Result.failed(e.errno(), e.detail())));
+            }
+            core.copyRead();
+          });
+    }
+
+    @Override
+    public void pace(long ticket, long bytes) {
+      later(() -> core.paced(ticket));
+    }
+
+    @Override
+    public void ask(long ticket, MigrationRequest migrationRequest) {
+      network.ask(SimMigrationOsd.this, ownGeneration, ticket, migrationRequest);
+    }
+
+    @Override
+    public void forward(MigrationState.Migrated where, ReplicaRequest request) {
+      network.forward(SimMigrationOsd.this, where, request);
+    }
+
+    @Override
+    public void wakeMoveAfter(Duration delay) {
+      moveTimer = true;
+    }
+
+    @Override
+    public void watchCommit(CompletionStage<Void> commit) {
+      var unused = commit.whenComplete((nothing, failure) -> later(() -> core.commitDone(failure)));
+    }
+
+    @Override
+    public void wakeAfter(Duration delay) {
+      timer = true;
+    }
+
+    @Override
+    public void scheduleResume() {
+      later(() -> core.resume());
+    }
+
+    @Override
+    public void failed(Throwable why) {
+      later(SimMigrationOsd.this::stop);
+    }
+
+    @Override
+    public void unsyncedDataDropped(int lost) {}
+  }
+
+  // ---- simulation steps
+
+  /** Runs one pending task. Returns false if there is none. */
+  boolean step() {
+    Deque<Runnable> next =
+        events.isEmpty() || (!reads.isEmpty() && random.nextBoolean()) ? reads : events;
+    Runnable event = next.poll();
+    if (event != null) {
+      event.run();
+      return true;
+    }
+    return store.runSync() || store.commit() || store.runBackground();
+  }
+
+  /** Runs one step of the disk or the log. */
+  void disk() {
+    switch (random.nextInt(3)) {
+      case 0 -> store.runSync();
+      case 1 -> store.commit();
+      default -> store.runBackground();
+    }
+  }
+
+  boolean fireTimer(boolean ofMove) {
+    if (ofMove ? !moveTimer : !timer) {
+      return false;
+    }
+    if (ofMove) {
+      moveTimer = false;
+      core.onMigrationTimer(moveTick);
+    } else {
+      timer = false;
+      core.onTimer();
+    }
+    return true;
+  }
+
+  /** Advances the time by a day and runs the background sweep. */
+  void sweep() {
+    store.advanceTime(Duration.ofDays(1));
+    while (store.runBackground()) {}
+    List<FileId> ignored = store.filesWithPendingWork();
+    store.hold(false); // the first background task waits for the log
+    store.runBackground();
+    store.hold(true);
+  }
+
+  void stop() {
+    stopping = true;
+    core.stop();
+  }
+
+  /** Replaces a core that has stopped, and returns whether unsynced data was lost. */
+  boolean replaceIfStopped() throws Exception {
+    if (!stopping || !core.isIdle()) {
+      return false;
+    }
+    long before = objects.incarnation();
+    core.onStopped();
+    objects = open();
+    begin();
+    return objects.incarnation() != before;
+  }
+
+  void crash(boolean losesPower) throws Exception {
+    if (losesPower) {
+      store.losePower();
+    } else {
+      store.kill();
+    }
+    objects = open();
+    begin();
+  }
+}

@@ -1,0 +1,139 @@
+package io.troupe.osd.store;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.lsm.StoreException;
+import io.troupe.osd.set.LocalReplicaDisk;
+import io.troupe.osd.set.RecoveryThrottle;
+import io.troupe.osd.set.ReplicaSetClient;
+import io.troupe.osd.set.ReplicaSetMember;
+import io.troupe.osd.set.ReplicaStatusReport;
+import io.troupe.osd.set.ReplicaWatermark;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * The process of one member of a set: the real {@link ReplicaSetMember} over an index that can lag.
+ */
+final class SimReplicaSetMember {
+  /** So low that bursts end early, and the recent objects often overflow. */
+  private static final ReplicaSetMember.Limits LIMITS = new ReplicaSetMember.Limits(0, 1, 4);
+
+  final SimIndexRecordStore index;
+  final ReplicaSetMember member;
+  private final SimSegmentDisk disk;
+  private final Map<Integer, BlockFile> files = new HashMap<>();
+
+  /** Whether it runs a release that does not heal itself. */
+  boolean runsOldRelease;
+
+  boolean observesChanges = true;
+
+  SimReplicaSetMember(
+      NodeId node,
+      String membership,
+      SimSegmentDisk disk,
+      SimIndexRecordStore index,
+      long incarnation,
+      ReplicaSetClient others,
+      LongSupplier clock) {
+    this.disk = disk;
+    this.index = index;
+    try {
+      this.member =
+          new ReplicaSetMember(
+              new ReplicaSetMember.Id(OsdId.ofSet(1), node, membership),
+              new LocalReplicaDisk(disk, incarnation),
+              index,
+              others,
+              LIMITS,
+              RecoveryThrottle.unbounded(),
+              clock);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  LocalReplicaDisk local() {
+    return member.local();
+  }
+
+  BlockFile file(int segment) throws IOException {
+    BlockFile file = files.get(segment);
+    if (file == null) {
+      file = local().openOrCreate(segment);
+      files.put(segment, file);
+    }
+    return file;
+  }
+
+  void delete(int segment) throws IOException {
+    files.remove(segment);
+    local().delete(segment);
+  }
+
+  ReplicaStatusReport report() throws IOException {
+    return runsOldRelease
+        ? ReplicaStatusReport.ofOldRelease(ReplicaWatermark.of(local(), local().incarnation()))
+        : member.report();
+  }
+
+  void follow(SimIndexRecordStore master, int commits) {
+    index.follow(master, commits, observesChanges ? member::applying : batch -> {});
+  }
+
+  /** The master's index is never behind. */
+  void lead(SimIndexRecordStore records) {
+    runsOldRelease = false;
+    follow(records, Integer.MAX_VALUE);
+    records.onCommit(() -> follow(records, Integer.MAX_VALUE));
+  }
+
+  void heal(int bursts) {
+    try {
+      for (int i = 0; i < bursts && !runsOldRelease && member.heal().isPresent(); i++) {}
+    } catch (IOException | StoreException e) {
+      // The next step tries again.
+    }
+  }
+
+  void reclaim(int steps) {
+    try {
+      for (int i = 0; i < steps && !runsOldRelease && member.reclaim(); i++) {}
+    } catch (IOException | StoreException e) {
+      // The next step tries again.
+    }
+  }
+
+  /** Whether a power failure would leave it all blocks that these records refer to. */
+  boolean holdsAll(SimIndexRecordStore records) throws IOException {
+    SimSegmentDisk durable = disk.backup();
+    for (ReferencedBlockIndex.Entry object :
+        new ReferencedBlockIndex(records).scan(new byte[0], Integer.MAX_VALUE)) {
+      BlockMap map = BlockMap.decode(object.value());
+      for (int b = 0; b < map.blocks(); b++) {
+        if (map.isStored(b)
+            && !map.isLost(b)
+            && map.verify(b, read(durable, map.location(b))) == BlockMap.Match.NO) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  private static MemorySegment read(SimSegmentDisk from, long location) throws IOException {
+    byte[] block = new byte[BlockMap.BLOCK_BYTES];
+    int segment = BlockMap.segmentOf(location);
+    if (from.has(segment)) {
+      from.open(segment)
+          .read((long) BlockMap.blockOf(location) * block.length, ByteBuffer.wrap(block));
+    }
+    return MemorySegment.ofArray(block);
+  }
+}

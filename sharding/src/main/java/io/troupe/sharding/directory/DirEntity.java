@@ -1,0 +1,132 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.group.Mastership;
+import java.time.Clock;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * The DIR's entity. In a replicated DIR it serves only while its node is master, and then behaves
+ * as {@link DirCatalogBehavior}.
+ */
+public final class DirEntity {
+  static final String PERSISTENCE_ID = "Directory";
+
+  /** Tells the entity to stop. */
+  public record Stop() implements DirectoryCommand.Local {}
+
+  /** Starts serving without waiting for a request, so that background work resumes. */
+  public record Begin() implements DirectoryCommand.Local {}
+
+  private DirEntity() {}
+
+  /**
+   * Creates the behavior of an unreplicated DIR.
+   *
+   * @param volumes sends a command to a volume's partition
+   */
+  public static Behavior<DirectoryCommand> create(
+      BiConsumer<PartitionId, VolumeCommand> volumes, DirSettings limits, Clock clock) {
+    return catalog(
+        volumes,
+        limits,
+        system -> new DirStateMachine(limits, clock.instant()),
+        DirLeadership.UNREPLICATED,
+        DirLeadership.UNREPLICATED.mastership().epoch(),
+        clock);
+  }
+
+  /**
+   * Creates the behavior of one member of a replicated DIR. It loads its state only when the node
+   * is master, since only then does the store have all acknowledged changes.
+   *
+   * @param volumes sends a command to a volume's partition
+   * @param leadership this node's leadership status
+   */
+  public static Behavior<DirectoryCommand> create(
+      BiConsumer<PartitionId, VolumeCommand> volumes,
+      DirSettings limits,
+      DirLeadership leadership,
+      Clock clock) {
+    return Behaviors.receive(
+        (context, command) -> {
+          Mastership now = leadership.mastership();
+          if (command instanceof Stop) {
+            return Behaviors.stopped();
+          }
+          if (!now.isValid(clock.instant())) {
+            refuse(command);
+            return Behaviors.same();
+          }
+          context.getLog().info("epoch={} event=directory-serves", now.epoch().number());
+          context.getSelf().tell(command);
+          return catalog(
+              volumes,
+              limits,
+              system ->
+                  new DirStateMachine(limits, clock.instant(), DirViewCache.get(system).view()),
+              leadership,
+              now.epoch(),
+              clock);
+        });
+  }
+
+  private static Behavior<DirectoryCommand> catalog(
+      BiConsumer<PartitionId, VolumeCommand> volumes,
+      DirSettings limits,
+      Function<ActorSystem<?>, DirStateMachine> core,
+      DirLeadership leadership,
+      Epoch epoch,
+      Clock clock) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers ->
+                    new DirCatalogBehavior(
+                        context,
+                        timers,
+                        volumes,
+                        core.apply(context.getSystem()),
+                        new MasterBalancer(limits.balanceInterval(), clock.instant()),
+                        leadership,
+                        epoch,
+                        clock,
+                        new JumpFilteringClock(clock, limits.offlineAfter()))));
+  }
+
+  /**
+   * Refuses a command with EAGAIN. Heartbeats, reports and view requests get no reply, because
+   * their senders repeat them.
+   */
+  static void refuse(DirectoryCommand command) {
+    String why = "this node does not serve the DIR";
+    switch (command) {
+      case DirectoryCommand.CreateVolume c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.RemoveVolume c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.ChangePartition c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.GetPartitions c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.ChangeKeepers c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.GiveUpNode c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.DrainOsd c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.GetKeepers c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.MakeSets c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.ChangeDurability c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.ChangeFeature c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.ReportPartitions c -> {}
+      case DirectoryCommand.Heartbeat c -> {}
+      case DirectoryCommand.GetNews c -> {}
+      case DirectoryCommand.Local c -> {}
+    }
+  }
+}

@@ -1,0 +1,230 @@
+package io.troupe.sharding.directory;
+
+import com.typesafe.config.Config;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.id.CellId;
+import io.troupe.actors.id.NodeId;
+import io.troupe.lsm.Store;
+import io.troupe.lsm.group.GroupMemberStorage;
+import io.troupe.lsm.group.GroupRanges;
+import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.pekko.CommitRoute;
+import io.troupe.lsm.pekko.LsmStores;
+import io.troupe.lsm.pekko.PersistenceRanges;
+import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.group.DamagedMemberTracker;
+import io.troupe.sharding.group.GroupCommitRoute;
+import io.troupe.sharding.group.GroupIds;
+import io.troupe.sharding.group.GroupStatus;
+import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.ReplicationGroupHandle;
+import io.troupe.sharding.group.ReplicationGroupHost;
+import io.troupe.sharding.group.ReplicationGroupSpec;
+import io.troupe.sharding.group.ReplicationGroupSpec.StartMode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This node's participation in a replicated DIR. It provides both the entity's right to act and the
+ * route of its writes, because the two must agree. Thread-safe.
+ */
+public final class DirReplicationGroup implements DirLeadership {
+  private static final CellId CELL = new CellId("directory");
+
+  /** The keys that the DIR owns in a node's store. */
+  public static final GroupRanges RANGES =
+      new GroupRanges(PersistenceRanges.ofId(DirEntity.PERSISTENCE_ID));
+
+  private final ActorSystem<?> system;
+  private final int replicas;
+  private volatile @Nullable ReplicationGroupHandle group;
+
+  /**
+   * Routes the DIR entity's writes to the group. Must run before the entity first starts on this
+   * node.
+   */
+  public DirReplicationGroup(ActorSystem<?> system, int replicas) {
+    this.system = system;
+    this.replicas = replicas;
+    LsmStores.get(system)
+        .addRoute(
+            id -> id.equals(DirEntity.PERSISTENCE_ID) ? Optional.of(route()) : Optional.empty());
+  }
+
+  private CommitRoute route() {
+    ReplicationGroupHandle g = group;
+    return g == null
+        ? GroupCommitRoute.closed("this node is not an active DIR member")
+        : new GroupCommitRoute(g);
+  }
+
+  /** Returns NONE while this node does not participate. */
+  @Override
+  public Mastership mastership() {
+    ReplicationGroupHandle g = group;
+    return g == null ? Mastership.NONE : g.mastership();
+  }
+
+  @Override
+  public GroupStatus group() {
+    ReplicationGroupHandle g = group;
+    return g == null ? GroupStatus.NONE : g.status();
+  }
+
+  @Override
+  public boolean hasSpace() {
+    ReplicationGroupHandle g = group;
+    return g == null || g.hasSpace();
+  }
+
+  @Override
+  public boolean isHandingOverForSpace() {
+    ReplicationGroupHandle g = group;
+    return g != null && g.isHandingOverForSpace();
+  }
+
+  @Override
+  public void moveTo(NodeId node) {
+    ReplicationGroupHandle g = group;
+    if (g != null) {
+      g.moveTo(node);
+    }
+  }
+
+  /**
+   * Participates while this node is a member of the DIR; at bootstrap, once all members are
+   * present. May block on the disk.
+   *
+   * @param onServing runs each time this node starts to serve
+   * @return completes once this node participates or knows that the DIR is on other nodes; fails
+   *     with an {@link IllegalStateException} if it cannot be a member
+   */
+  public CompletionStage<Done> participate(
+      NodeId self, ReplicationGroupHost replicationGroupHost, Runnable onServing) {
+    Config config = system.settings().config().getConfig("troupe.directory");
+    Store store = LsmStores.get(system).store();
+    DirMemberListStore members = new DirMemberListStore(store);
+    if (members.known().isEmpty() && !LocalDirStateReader.isEmpty(system)) {
+      members.assume(new DirMemberList(List.of(self), false));
+    }
+    DirViewCache dirViewCache = DirViewCache.get(system);
+    members.known().ifPresent(m -> dirViewCache.assumeDirMembers(m.nodes()));
+    boolean exists = GroupMemberStorage.exists(GroupStore.of(store), GroupIds.DIR);
+    DamagedMemberTracker damagedMemberTracker = DamagedMemberTracker.get(system);
+    LocalMember localMember =
+        new LocalMember(
+            replicationGroupHost,
+            damagedMemberTracker,
+            onServing,
+            config.getDuration("lease-duration"));
+    CompletableFuture<Done> done = new CompletableFuture<>();
+    system.systemActorOf(
+        FoundingActor.create(
+            self,
+            replicas,
+            config.getBoolean("create"),
+            members,
+            nodes -> {
+              CompletableFuture<Done> begun = new CompletableFuture<>();
+              // A member that may have lost its promises waits until the others serve.
+              boolean waits = nodes.size() > 1 && damagedMemberTracker.contains(GroupIds.DIR);
+              Optional<StartMode> first =
+                  waits
+                      ? Optional.empty()
+                      : startMode(exists, damagedMemberTracker.hasLosses(), self, nodes);
+              system.systemActorOf(
+                  DirMembershipActor.create(
+                      self, dirViewCache, members, localMember, first, nodes, begun),
+                  DirMembershipActor.NAME,
+                  Props.empty());
+              return begun;
+            },
+            done),
+        FoundingActor.NAME,
+        Props.empty());
+    return done;
+  }
+
+  /**
+   * Decides how this node starts its member, if at all. Local group state overrides the member
+   * list, because the quorum may need it. Joining also finishes an interrupted removal.
+   *
+   * @param mayHaveLostState whether the node may have lost an earlier member's state, and so needs
+   *     a new identity
+   */
+  static Optional<StartMode> startMode(
+      boolean exists, boolean mayHaveLostState, NodeId self, List<NodeId> nodes) {
+    if (exists) {
+      return Optional.of(StartMode.JOINING);
+    }
+    if (!nodes.contains(self)) {
+      return Optional.empty();
+    }
+    if (nodes.size() == 1) {
+      return Optional.of(StartMode.ADOPTING);
+    }
+    return Optional.of(mayHaveLostState ? StartMode.JOINING : StartMode.EMPTY);
+  }
+
+  private final class LocalMember implements DirMembershipActor.MemberControl {
+    private final ReplicationGroupHost replicationGroupHost;
+    private final DamagedMemberTracker damagedMemberTracker;
+    private final Runnable onServing;
+    private final Duration lease;
+
+    LocalMember(
+        ReplicationGroupHost replicationGroupHost,
+        DamagedMemberTracker damagedMemberTracker,
+        Runnable onServing,
+        Duration lease) {
+      this.replicationGroupHost = replicationGroupHost;
+      this.damagedMemberTracker = damagedMemberTracker;
+      this.onServing = onServing;
+      this.lease = lease;
+    }
+
+    @Override
+    public CompletionStage<ReplicationGroupHandle> join(StartMode startMode, List<NodeId> known) {
+      boolean mustRejoin = known.size() > 1 && damagedMemberTracker.contains(GroupIds.DIR);
+      return (mustRejoin ? leave(Integer.MAX_VALUE) : CompletableFuture.completedStage(true))
+          .thenCompose(ready -> begin(startMode, known))
+          .whenComplete(
+              (joined, failure) -> {
+                if (failure == null) {
+                  damagedMemberTracker.clear(GroupIds.DIR);
+                }
+              });
+    }
+
+    private CompletionStage<ReplicationGroupHandle> begin(StartMode startMode, List<NodeId> known) {
+      return replicationGroupHost
+          .join(
+              new ReplicationGroupSpec(
+                  GroupIds.DIR, CELL.name(), CELL, startMode, known, RANGES, lease),
+              onServing)
+          .thenApply(joined -> group = joined);
+    }
+
+    @Override
+    public void markReconciled() {
+      damagedMemberTracker.markAllJoined(DamagedMemberTracker.Kind.DIRECTORY);
+    }
+
+    @Override
+    public CompletionStage<Boolean> leave(int view) {
+      return replicationGroupHost
+          .leave(GroupIds.DIR, RANGES, view)
+          .thenApply(
+              left -> {
+                group = left ? null : group;
+                return left;
+              });
+    }
+  }
+}

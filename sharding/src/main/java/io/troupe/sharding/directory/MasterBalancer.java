@@ -1,0 +1,225 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.Handover;
+import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.PartitionId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Tracks each partition's master from the masters' reports, sent every second, and chooses
+ * hand-overs: manual ones first, then those that balance the load. Pure, and in memory only.
+ *
+ * <p>Balancing is deliberately slow, because a hand-over pauses the partition. One partition moves
+ * at a time, and only to a node with at least two masterships fewer, so balancing never moves it
+ * back. A cooldown follows, which is longer after a manual move.
+ */
+final class MasterBalancer {
+  /** An older report may no longer name the current master. */
+  private static final Duration REPORT_TTL = Duration.ofSeconds(5);
+
+  /** How long a master is asked to hand over. After that, the request must be repeated. */
+  private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Duration COOLDOWN = Duration.ofMinutes(10);
+  private static final Duration MANUAL_MOVE_COOLDOWN = Duration.ofHours(1);
+
+  /**
+   * Exceeds the time for which a member with an unreadable record waits before handing over again,
+   * during which it would return errors.
+   */
+  private static final Duration RESIGNATION_BACKOFF = Duration.ofMinutes(15);
+
+  private record Report(PartitionStatus status, Instant at) {}
+
+  private record ManualMove(NodeId to, Instant until) {}
+
+  /** The interval between balancing moves; zero disables them. */
+  private final Duration interval;
+
+  private final Map<PartitionId, Report> reports = new HashMap<>();
+
+  /**
+   * The last reported size of each set, kept because a new or departing master does not know it.
+   */
+  private final Map<PartitionId, Long> bytes = new HashMap<>();
+
+  private final BackfillTimeEstimator backfillTimes = new BackfillTimeEstimator();
+  private final Map<PartitionId, ManualMove> manualMoves = new HashMap<>();
+  private final Map<PartitionId, Instant> cooldowns = new HashMap<>();
+
+  /**
+   * A hand-over that a master was asked to perform.
+   *
+   * @param until the deadline after which it counts as failed, because the successor lagged
+   */
+  private record PendingHandover(NodeId to, Instant until) {}
+
+  private final Map<PartitionId, PendingHandover> pendingHandovers = new HashMap<>();
+
+  /** A master that gave up a partition without being asked. */
+  private record Resignation(NodeId master, Instant until) {}
+
+  private final Map<PartitionId, Resignation> resignations = new HashMap<>();
+
+  /** The start time of each node's process. */
+  private final Map<NodeId, Instant> startTimes = new HashMap<>();
+
+  /** The start time of each node's process, if that start was a restart. */
+  private final Map<NodeId, Instant> restarted = new HashMap<>();
+
+  private Instant nextAt;
+
+  MasterBalancer(Duration interval, Instant now) {
+    this.interval = interval;
+    this.nextAt = now.plus(interval);
+  }
+
+  void reported(List<PartitionStatus> partitions, Instant now) {
+    for (PartitionStatus p : partitions) {
+      Report before = reports.get(p.partition());
+      if (before != null && p.epoch() > before.status().epoch()) {
+        NodeId master = before.status().master();
+        PendingHandover successor = pendingHandovers.remove(p.partition());
+        if (successor != null && p.master().equals(successor.to())) {
+          cooldowns.merge(p.partition(), now.plus(COOLDOWN), (a, b) -> a.isAfter(b) ? a : b);
+        } else if (!p.master().equals(master)) {
+          resignations.put(p.partition(), new Resignation(master, now.plus(RESIGNATION_BACKOFF)));
+        }
+      }
+      Report newest =
+          before != null && p.epoch() < before.status().epoch() ? before : new Report(p, now);
+      reports.put(p.partition(), newest);
+      if (p.bytes() > 0) {
+        bytes.put(p.partition(), p.bytes());
+      }
+      backfillTimes.reported(newest.status(), now);
+    }
+  }
+
+  /**
+   * Records the start time of a node's process. A restart explains why the node lost its
+   * partitions, so the balancer may return them immediately. A node that keeps restarting has to
+   * wait for their cooldown, because each of its crashes would cost another failover.
+   */
+  void recordStart(NodeId node, Instant at) {
+    Instant before = startTimes.put(node, at);
+    if (before == null || before.equals(at)) {
+      return;
+    }
+    Instant previousRestart = restarted.put(node, at);
+    if (previousRestart == null || at.isAfter(previousRestart.plus(COOLDOWN))) {
+      cooldowns.keySet().removeIf(partition -> hasResigned(partition, node));
+    }
+    resignations.values().removeIf(l -> l.master().equals(node));
+  }
+
+  /** Drops expired state and returns the recent reports. */
+  List<PartitionStatus> currentReports(Instant now) {
+    reports.values().removeIf(h -> now.isAfter(h.at().plus(REPORT_TTL)));
+    manualMoves.values().removeIf(a -> now.isAfter(a.until()));
+    cooldowns.values().removeIf(now::isAfter);
+    resignations.values().removeIf(l -> now.isAfter(l.until()));
+    pendingHandovers.keySet().retainAll(reports.keySet());
+    pendingHandovers.values().removeIf(t -> now.isAfter(t.until()));
+    backfillTimes.retain(reports.keySet());
+    return reports.values().stream()
+        .map(h -> backfillTimes.withEstimates(h.status(), now))
+        .toList();
+  }
+
+  /** The last reported size of a set, or 0 if there was no report. */
+  long bytes(OsdSet set) {
+    return bytes.getOrDefault(OsdSet.log(set.number()), 0L);
+  }
+
+  /** Requests a manual move of the master. */
+  void requestMove(PartitionId partition, NodeId to, Instant now) {
+    manualMoves.put(partition, new ManualMove(to, now.plus(HANDOVER_TIMEOUT)));
+    cooldowns.put(partition, now.plus(MANUAL_MOVE_COOLDOWN));
+  }
+
+  /**
+   * The hand-overs that a master should perform now.
+   *
+   * @param unreplicatedCounts the number of unreplicated partitions on each node
+   * @param online whether a node has sent a recent heartbeat
+   */
+  List<Handover> handoversFor(
+      NodeId master, Map<NodeId, Long> unreplicatedCounts, Predicate<NodeId> online, Instant now) {
+    List<PartitionStatus> all = currentReports(now);
+    List<PartitionStatus> own = all.stream().filter(p -> p.master().equals(master)).toList();
+    List<Handover> handovers = new ArrayList<>();
+    for (PartitionStatus p : own) {
+      ManualMove a = manualMoves.get(p.partition());
+      if (a != null && !a.to().equals(master)) {
+        handovers.add(new Handover(p.partition(), a.to()));
+      }
+    }
+    Instant until = now.plus(HANDOVER_TIMEOUT);
+    if (handovers.isEmpty() && !interval.isZero() && !now.isBefore(nextAt)) {
+      Map<NodeId, Long> counts = new HashMap<>(unreplicatedCounts);
+      // A partition being handed over counts for its destination.
+      all.forEach(
+          p -> {
+            PendingHandover t = pendingHandovers.get(p.partition());
+            counts.merge(t == null ? p.master() : t.to(), 1L, Long::sum);
+          });
+      balance(own, counts, online)
+          .ifPresent(
+              h -> {
+                nextAt = now.plus(interval);
+                cooldowns.put(h.partition(), until); // extended once the hand-over succeeds
+                handovers.add(h);
+              });
+    }
+    handovers.forEach(h -> pendingHandovers.put(h.partition(), new PendingHandover(h.to(), until)));
+    return handovers;
+  }
+
+  private Optional<Handover> balance(
+      List<PartitionStatus> own, Map<NodeId, Long> counts, Predicate<NodeId> online) {
+    for (PartitionStatus p : own) {
+      long mine = counts.getOrDefault(p.master(), 0L);
+      Optional<NodeId> fewest =
+          p.members().stream()
+              .filter(MemberStatus::isCompleteReplica)
+              .map(MemberStatus::node)
+              .filter(online)
+              .filter(n -> !hasResigned(p.partition(), n))
+              .min(Comparator.comparingLong(n -> counts.getOrDefault(n, 0L)));
+      if (!cooldowns.containsKey(p.partition())
+          && !isBackfillingSet(p)
+          && fewest.isPresent()
+          && counts.getOrDefault(fewest.get(), 0L) + 2 <= mine) {
+        return Optional.of(new Handover(p.partition(), fewest.get()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Whether a set is backfilling. It is not moved then, since a new master would have to rediscover
+   * the missing data.
+   */
+  private static boolean isBackfillingSet(PartitionStatus p) {
+    return OsdSet.ofLog(p.partition()) != 0
+        && p.members().stream().anyMatch(m -> !m.votes() || m.percent() < 100);
+  }
+
+  private boolean hasResigned(PartitionId partition, NodeId node) {
+    return Optional.ofNullable(resignations.get(partition))
+        .filter(l -> l.master().equals(node))
+        .isPresent();
+  }
+}

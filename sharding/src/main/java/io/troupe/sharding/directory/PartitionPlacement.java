@@ -1,0 +1,78 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Chooses the MRCs for the partitions of a new volume. Pure. */
+final class PartitionPlacement {
+  private PartitionPlacement() {}
+
+  /** Places each partition on the MRCs with the fewest partitions, to balance their load. */
+  static Result<List<PartitionRecord>> partitions(
+      DirectoryState state, int metadataReplicas, int count, List<NodeId> online) {
+    if (count < 1 || count > DirStateMachine.MAX_PARTITIONS) {
+      return Result.failed(
+          Errno.EINVAL,
+          "partitions must be 1 to " + DirStateMachine.MAX_PARTITIONS + ", not " + count);
+    }
+    Map<NodeId, Integer> load = new HashMap<>();
+    state.volumes().stream()
+        .flatMap(v -> v.partitions().stream())
+        .forEach(p -> p.members().forEach(n -> load.merge(n, 1, Integer::sum)));
+    List<PartitionRecord> planned = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      Result<List<NodeId>> members = members(state, load, metadataReplicas, online);
+      if (!(members instanceof Result.Ok<List<NodeId>>(List<NodeId> nodes))) {
+        return ((Result.Failed<List<NodeId>>) members).as();
+      }
+      nodes.forEach(n -> load.merge(n, 1, Integer::sum));
+      planned.add(PartitionRecord.first(nodes));
+    }
+    return Result.ok(planned);
+  }
+
+  /** Chooses MRCs, preferring different hosts and zones, and then the fewest partitions. */
+  private static Result<List<NodeId>> members(
+      DirectoryState state, Map<NodeId, Integer> load, int metadataReplicas, List<NodeId> online) {
+    if (metadataReplicas < 1 || metadataReplicas > DirStateMachine.MAX_METADATA_REPLICAS) {
+      return Result.failed(
+          Errno.EINVAL,
+          "metadata replicas must be 1 to "
+              + DirStateMachine.MAX_METADATA_REPLICAS
+              + ", not "
+              + metadataReplicas);
+    }
+    List<ServiceRecord> left =
+        new ArrayList<>(ReplicaSetPlacement.records(state.services(), online));
+    List<ServiceRecord> members = new ArrayList<>();
+    while (members.size() < metadataReplicas && !left.isEmpty()) {
+      ServiceRecord next =
+          Collections.min(
+              left,
+              Comparator.comparing(
+                      (ServiceRecord s) -> ReplicaSetPlacement.FailureDomainOverlap.of(members, s))
+                  .thenComparing(s -> load.getOrDefault(s.node(), 0))
+                  .thenComparing(s -> s.node().toString()));
+      left.remove(next);
+      members.add(next);
+    }
+    if (members.size() < metadataReplicas) {
+      long registered = state.services().stream().filter(s -> s.has(Role.MRC)).count();
+      return Result.failed(
+          registered < metadataReplicas && registered > 0 ? Errno.EINVAL : Errno.EAGAIN,
+          "%d metadata replicas need as many MRCs, but only %d of %d are online"
+              .formatted(metadataReplicas, members.size(), registered));
+    }
+    return Result.ok(members.stream().map(ServiceRecord::node).toList());
+  }
+}

@@ -1,0 +1,438 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.id.NodeId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the OSDs of replica sets. There are as many sets as OSDs, regardless of the number of
+ * files, so that load is even and several OSDs share the recovery of a lost one. A set is spread
+ * over hosts and zones as far as free space allows, and larger disks are in more sets. Pure.
+ */
+final class ReplicaSetPlacement {
+  /** Limited because each set has a log and a lease. */
+  private static final int MAX_SETS = 256;
+
+  /** An OSD with at most 1/50 of its capacity free counts as full and gets no backfill. */
+  private static final int MIN_FREE_DIVISOR = 50;
+
+  private ReplicaSetPlacement() {}
+
+  /**
+   * Plans the additional sets needed for a replica count.
+   *
+   * @param known all existing sets
+   * @param online the online OSDs, at least as many as a set has members
+   * @param least the number of sets that one file needs
+   */
+  static List<OsdSet> missing(
+      List<OsdSet> known, int members, List<ServiceRecord> online, int least) {
+    long present = known.stream().filter(s -> s.replicas().size() == members).count();
+    int wanted = Math.max(least, Math.min(MAX_SETS, online.size()));
+    int number = known.stream().mapToInt(OsdSet::number).max().orElse(0);
+    Map<NodeId, Integer> load = load(known);
+    List<OsdSet> more = new ArrayList<>();
+    for (long i = present; i < wanted; i++) {
+      List<NodeId> chosen = choose(online, members, load);
+      chosen.forEach(n -> load.merge(n, 1, Integer::sum));
+      more.add(new OsdSet(++number, PartitionRecord.first(chosen)));
+    }
+    return more;
+  }
+
+  /**
+   * Plans the additional sets needed after OSDs were added. It covers every existing replica count,
+   * since only the MRCs know which are in use.
+   *
+   * @param staying the eligible OSDs
+   */
+  static List<OsdSet> additionalSets(List<OsdSet> known, List<ServiceRecord> staying) {
+    List<OsdSet> all = new ArrayList<>(known);
+    known.stream()
+        .mapToInt(s -> s.replicas().size())
+        .distinct()
+        .filter(members -> members <= staying.size())
+        .forEach(members -> all.addAll(missing(all, members, staying, 0)));
+    return all.stream().skip(known.size()).map(s -> s.beginning(true)).toList();
+  }
+
+  /**
+   * Plans replacements for lost members, and for joining members that are full or draining and so
+   * cannot finish their backfill. The most degraded sets come first, a few at a time, because
+   * backfill competes with clients. A set without a quorum cannot change and does not delay others.
+   *
+   * @param online the online OSDs
+   * @param targets the online OSDs that may receive data
+   * @param gone whether an OSD is decommissioned or has been offline too long
+   * @param bytes the size of a set, or 0 if unknown
+   */
+  static List<OsdSet> repair(
+      List<OsdSet> known,
+      List<ServiceRecord> online,
+      List<ServiceRecord> targets,
+      Predicate<NodeId> gone,
+      ToLongFunction<OsdSet> bytes) {
+    Map<NodeId, Integer> load = load(known);
+    Set<NodeId> present = nodes(online);
+    Set<NodeId> full = full(online);
+    Set<NodeId> targetNodes = nodes(targets);
+    Predicate<NodeId> cannotBackfill =
+        n -> full.contains(n) || (present.contains(n) && !targetNodes.contains(n));
+    List<OsdSet> changed = new ArrayList<>();
+    long left =
+        OsdSet.healedAtOnce(online.size())
+            - known.stream().filter(s -> isBackfilling(s, present, full)).count();
+    List<OsdSet> mostDegradedFirst =
+        known.stream()
+            .filter(
+                s ->
+                    memberToReplace(s, gone, cannotBackfill).isPresent()
+                        && s.keepers().spare(present::contains) >= 0)
+            .sorted(
+                Comparator.comparingLong((OsdSet s) -> s.keepers().spare(present::contains))
+                    .thenComparing(s -> s.keepers().members().size()))
+            .toList();
+    for (OsdSet set : mostDegradedFirst) {
+      // The replacement may be lost too. A set that is already changing does not count against the
+      // limit.
+      boolean isChanging = !set.keepers().isSettled();
+      if (isChanging || left > 0) {
+        List<ServiceRecord> withSpace =
+            targets.stream()
+                .filter(
+                    t ->
+                        bytes.applyAsLong(set) == 0
+                            ? t.hasRoom() || mayFit(t, set, online, load)
+                            : fits(t, set, Stream.concat(known.stream(), changed.stream()), bytes))
+                .toList();
+        Optional<OsdSet> healed =
+            withReplacement(
+                set,
+                memberToReplace(set, gone, cannotBackfill).orElseThrow(),
+                online,
+                withSpace,
+                gone,
+                load);
+        healed.ifPresent(changed::add);
+        left -= isChanging || healed.isEmpty() ? 0 : 1;
+      }
+    }
+    return changed;
+  }
+
+  /**
+   * The member to replace, if any.
+   *
+   * @param cannotBackfill whether an OSD would be unable to finish a backfill
+   */
+  private static Optional<NodeId> memberToReplace(
+      OsdSet set, Predicate<NodeId> gone, Predicate<NodeId> cannotBackfill) {
+    List<NodeId> wanted = set.replicas();
+    return wanted.stream()
+        .filter(gone)
+        .findFirst()
+        .or(
+            () ->
+                wanted.stream()
+                    .filter(n -> !set.keepers().members().contains(n) && cannotBackfill.test(n))
+                    .findFirst());
+  }
+
+  static boolean isFull(ServiceRecord s) {
+    return s.freeBytes() <= s.capacityBytes() / MIN_FREE_DIVISOR;
+  }
+
+  private static Set<NodeId> full(List<ServiceRecord> services) {
+    return nodes(services.stream().filter(ReplicaSetPlacement::isFull).toList());
+  }
+
+  /**
+   * Whether an OSD has space for the set in addition to its pending backfills. A full OSD blocks
+   * client writes to all its sets.
+   */
+  private static boolean fits(
+      ServiceRecord target, OsdSet set, Stream<OsdSet> all, ToLongFunction<OsdSet> bytes) {
+    long pendingBytes =
+        all.filter(s -> s.number() != set.number() && isBackfillTarget(s, target.node()))
+            .mapToLong(bytes)
+            .sum();
+    return target.freeBytes() - target.capacityBytes() / MIN_FREE_DIVISOR - pendingBytes
+        > bytes.applyAsLong(set);
+  }
+
+  private static boolean isBackfillTarget(OsdSet set, NodeId target) {
+    List<NodeId> members = set.keepers().members();
+    // A promoted witness is a member before it has the blocks.
+    boolean mayBePromoted =
+        set.needsWitness()
+            && members.containsAll(set.replicas())
+            && !set.keepers().wanted().containsAll(members);
+    return set.replicas().contains(target) && (mayBePromoted || !members.contains(target));
+  }
+
+  /**
+   * Like {@link #fits} for a set of unknown size, which is estimated from its members' average
+   * usage per set.
+   */
+  private static boolean mayFit(
+      ServiceRecord target, OsdSet set, List<ServiceRecord> online, Map<NodeId, Integer> load) {
+    long bytes =
+        records(online, set.keepers().members()).stream()
+            .filter(s -> !set.witnesses().contains(s.node()))
+            .mapToLong(
+                s ->
+                    (s.capacityBytes() - s.freeBytes())
+                        / Math.max(1, load.getOrDefault(s.node(), 1)))
+            .min()
+            .orElse(0);
+    return !isFull(target)
+        && target.freeBytes() - target.capacityBytes() / MIN_FREE_DIVISOR > bytes;
+  }
+
+  static Set<NodeId> nodes(List<ServiceRecord> services) {
+    return services.stream().map(ServiceRecord::node).collect(Collectors.toSet());
+  }
+
+  /** Whether a membership change is in progress and not blocked by an offline or full OSD. */
+  private static boolean isBackfilling(OsdSet set, Set<NodeId> present, Set<NodeId> full) {
+    PartitionRecord group = set.keepers();
+    return !group.isSettled()
+        && group.spare(present::contains) >= 0
+        && group.wanted().stream()
+            .allMatch(
+                n -> group.members().contains(n) || (present.contains(n) && !full.contains(n)));
+  }
+
+  /** Replaces a lost member; empty if there is no candidate. */
+  private static Optional<OsdSet> withReplacement(
+      OsdSet set,
+      NodeId lost,
+      List<ServiceRecord> online,
+      List<ServiceRecord> targets,
+      Predicate<NodeId> gone,
+      Map<NodeId, Integer> load) {
+    List<NodeId> wanted = new ArrayList<>(set.replicas());
+    wanted.remove(lost);
+    List<ServiceRecord> left =
+        targets.stream().filter(s -> !set.storesBlocks(s.node()) && !gone.test(s.node())).toList();
+    if (left.isEmpty()) {
+      return Optional.empty();
+    }
+    NodeId next =
+        best(left, records(online, wanted), records(online, set.witnesses()), load).node();
+    load.merge(next, 1, Integer::sum);
+    wanted.add(next);
+    return Optional.of(set.wanting(wanted, set.witness()));
+  }
+
+  private static Map<NodeId, Integer> load(List<OsdSet> known) {
+    Map<NodeId, Integer> load = new HashMap<>();
+    known.forEach(s -> s.replicas().forEach(n -> load.merge(n, 1, Integer::sum)));
+    return load;
+  }
+
+  static List<ServiceRecord> records(List<ServiceRecord> all, List<NodeId> nodes) {
+    return all.stream().filter(s -> nodes.contains(s.node())).toList();
+  }
+
+  /**
+   * Picks an OSD, preferring free space, then the host and zone with the fewest members, then the
+   * lowest load. A witness is promoted only if no other OSD is placed as well, because the set then
+   * needs a new one.
+   */
+  private static ServiceRecord best(
+      List<ServiceRecord> candidates,
+      List<ServiceRecord> others,
+      List<ServiceRecord> witnesses,
+      Map<NodeId, Integer> load) {
+    return candidates.stream()
+        .min(
+            Comparator.comparing((ServiceRecord s) -> !s.hasRoom())
+                .thenComparing(s -> others.stream().filter(o -> onOneHost(o, s)).count())
+                .thenComparing(s -> others.stream().filter(o -> inOneZone(o, s)).count())
+                .thenComparing(s -> witnesses.contains(s))
+                .thenComparing(s -> FailureDomainOverlap.of(witnesses, s))
+                .thenComparing(s -> cost(s, load.getOrDefault(s.node(), 0) + 1))
+                .thenComparing(s -> s.node().toString()))
+        .orElseThrow();
+  }
+
+  private static List<NodeId> choose(
+      List<ServiceRecord> online, int members, Map<NodeId, Integer> load) {
+    List<ServiceRecord> left = new ArrayList<>(online);
+    List<ServiceRecord> chosen = new ArrayList<>();
+    while (chosen.size() < members) {
+      ServiceRecord next = best(left, chosen, List.of(), load);
+      left.remove(next);
+      chosen.add(next);
+    }
+    return chosen.stream().map(ServiceRecord::node).toList();
+  }
+
+  private static boolean onOneHost(ServiceRecord a, ServiceRecord b) {
+    return a.host().equals(b.host());
+  }
+
+  /** Whether two OSDs share a zone. Without configured zones, each host is a zone. */
+  private static boolean inOneZone(ServiceRecord a, ServiceRecord b) {
+    boolean bothHaveZones = !a.zone().isEmpty() && !b.zone().isEmpty();
+    return bothHaveZones ? a.zone().equals(b.zone()) : onOneHost(a, b);
+  }
+
+  /**
+   * The marginal cost of an OSD's last set, which is equal on all OSDs if load is proportional to
+   * capacity.
+   */
+  private static double cost(ServiceRecord s, int sets) {
+    return (2 * sets - 1) / (double) Math.max(1, s.capacityBytes());
+  }
+
+  // ---- rebalancing healthy sets
+
+  /**
+   * How many failure domains the members of a set share.
+   *
+   * @param hosts pairs on one host
+   * @param zones pairs in one zone
+   */
+  record FailureDomainOverlap(long hosts, long zones) implements Comparable<FailureDomainOverlap> {
+    static FailureDomainOverlap of(List<ServiceRecord> members, ServiceRecord added) {
+      return of(Stream.concat(members.stream(), Stream.of(added)).toList());
+    }
+
+    static FailureDomainOverlap of(List<ServiceRecord> members) {
+      long hosts = 0;
+      long zones = 0;
+      for (int i = 0; i < members.size(); i++) {
+        for (int j = 0; j < i; j++) {
+          hosts += onOneHost(members.get(i), members.get(j)) ? 1 : 0;
+          zones += inOneZone(members.get(i), members.get(j)) ? 1 : 0;
+        }
+      }
+      return new FailureDomainOverlap(hosts, zones);
+    }
+
+    @Override
+    public int compareTo(FailureDomainOverlap o) {
+      return hosts == o.hosts ? Long.compare(zones, o.zones) : Long.compare(hosts, o.hosts);
+    }
+  }
+
+  /**
+   * A candidate move of one replica to a better OSD.
+   *
+   * @param overlapReduction the reduction in shared failure domains
+   * @param gain the improvement in balance between the two OSDs
+   */
+  private record Move(
+      OsdSet set, NodeId from, NodeId to, FailureDomainOverlap overlapReduction, double gain) {}
+
+  /**
+   * Whether no set is actively changing its members.
+   *
+   * @param online the online OSDs
+   */
+  static boolean isStable(List<OsdSet> known, List<ServiceRecord> online) {
+    Set<NodeId> present = nodes(online);
+    Set<NodeId> full = full(online);
+    return known.stream().noneMatch(s -> isBackfilling(s, present, full));
+  }
+
+  /**
+   * Plans the next move of a healthy replica: first off a draining OSD, then out of a shared host
+   * or zone, then from an overloaded OSD to an underloaded one. One replica moves at a time, and
+   * only while no other change is active. Each move improves the placement, so the process
+   * terminates.
+   *
+   * @param online the online OSDs
+   * @param drains whether an OSD is being drained
+   * @param balances whether replicas also move for reasons other than draining
+   * @param bytes the size of a set, or 0 if unknown
+   */
+  static Optional<OsdSet> move(
+      List<OsdSet> known,
+      List<ServiceRecord> online,
+      Predicate<NodeId> drains,
+      boolean balances,
+      ToLongFunction<OsdSet> bytes) {
+    if (!isStable(known, online)) {
+      return Optional.empty();
+    }
+    Map<NodeId, Integer> load = load(known);
+    List<ServiceRecord> targets =
+        online.stream().filter(s -> !drains.test(s.node()) && s.hasRoom()).toList();
+    Optional<Move> best = Optional.empty();
+    for (OsdSet set : known) {
+      List<NodeId> members = set.keepers().members();
+      List<ServiceRecord> present = records(online, members);
+      if (!set.keepers().isSettled() || present.size() < members.size()) {
+        continue; // do not move a degraded or changing set
+      }
+      List<ServiceRecord> withSpace =
+          targets.stream().filter(t -> fits(t, set, known.stream(), bytes)).toList();
+      for (ServiceRecord from : records(present, set.replicas())) {
+        boolean leaves = drains.test(from.node());
+        if (leaves || balances) {
+          best = better(best, bestMove(set, present, from, withSpace, load, leaves), drains);
+        }
+      }
+    }
+    return best.map(m -> m.set().wanting(replicasAfter(m), m.set().witness()));
+  }
+
+  private static List<NodeId> replicasAfter(Move m) {
+    return m.set().replicas().stream().map(n -> n.equals(m.from()) ? m.to() : n).toList();
+  }
+
+  private static Optional<Move> better(
+      Optional<Move> one, Optional<Move> other, Predicate<NodeId> drains) {
+    return Stream.concat(one.stream(), other.stream())
+        .max(
+            Comparator.comparing((Move m) -> drains.test(m.from()))
+                .thenComparing(Move::overlapReduction)
+                .thenComparing(Move::gain));
+  }
+
+  private static Optional<Move> bestMove(
+      OsdSet set,
+      List<ServiceRecord> voters,
+      ServiceRecord from,
+      List<ServiceRecord> targets,
+      Map<NodeId, Integer> load,
+      boolean leaves) {
+    List<ServiceRecord> members = records(voters, set.replicas());
+    List<ServiceRecord> others = members.stream().filter(m -> !m.equals(from)).toList();
+    List<ServiceRecord> candidates = targets.stream().filter(t -> !members.contains(t)).toList();
+    if (candidates.isEmpty()) {
+      return Optional.empty();
+    }
+    ServiceRecord to = best(candidates, others, records(voters, set.witnesses()), load);
+    FailureDomainOverlap now = FailureDomainOverlap.of(members);
+    FailureDomainOverlap then = FailureDomainOverlap.of(others, to);
+    double gain =
+        cost(from, load.getOrDefault(from.node(), 0))
+            - cost(to, load.getOrDefault(to.node(), 0) + 1);
+    int compared = then.compareTo(now);
+    return leaves || compared < 0 || (compared == 0 && gain > 0)
+        ? Optional.of(
+            new Move(
+                set,
+                from.node(),
+                to.node(),
+                new FailureDomainOverlap(now.hosts() - then.hosts(), now.zones() - then.zones()),
+                gain))
+        : Optional.empty();
+  }
+}

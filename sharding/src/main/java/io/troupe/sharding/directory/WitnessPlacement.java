@@ -1,0 +1,134 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.id.NodeId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Gives each set of two replicas a witness: a third OSD that votes, so that either replica can
+ * continue alone. Pure, and in memory only.
+ */
+final class WitnessPlacement {
+  /**
+   * The time for which a former member is online before it may return: it deletes its blocks first.
+   */
+  static final Duration REJOIN_DELAY = Duration.ofSeconds(5);
+
+  private record Member(int set, NodeId node) {}
+
+  /** When each removed member was last seen in its set or offline. */
+  private final Map<Member, Instant> leaving = new HashMap<>();
+
+  /** Gives witnesses to sets that are about to be created. */
+  static List<OsdSet> forNew(
+      DirectoryState state, List<OsdSet> created, List<ServiceRecord> eligible) {
+    if (state.protocol() < Protocol.RESILIENCE) {
+      return created;
+    }
+    Map<NodeId, Integer> load = load(state.sets());
+    List<OsdSet> result = new ArrayList<>();
+    for (OsdSet set : created) {
+      Optional<NodeId> witness =
+          set.needsWitness()
+              ? best(set, state.services(), eligible, load).map(ServiceRecord::node)
+              : Optional.empty();
+      witness.ifPresent(n -> load.merge(n, 1, Integer::sum));
+      OsdSet planned = set.wanting(set.replicas(), witness);
+      result.add(planned.keptBy(PartitionRecord.first(planned.keepers().wanted())));
+    }
+    return result;
+  }
+
+  /**
+   * The sets whose witness changes now, because it is missing, gone, draining, faulty or full, or
+   * shares a host or zone with a replica. Called every second.
+   *
+   * @param eligible the OSDs that are online and not draining
+   * @param gone whether an OSD is to be replaced
+   */
+  List<OsdSet> changes(
+      DirectoryState state, List<ServiceRecord> eligible, Predicate<NodeId> gone, Instant now) {
+    if (state.protocol() < Protocol.RESILIENCE) {
+      return List.of();
+    }
+    List<OsdSet> sets = state.sets().stream().filter(OsdSet::needsWitness).toList();
+    trackLeaving(sets, ReplicaSetPlacement.nodes(eligible), now);
+    Map<NodeId, Integer> load = load(sets);
+    List<OsdSet> changed = new ArrayList<>();
+    for (OsdSet set : sets) {
+      Optional<ServiceRecord> best = best(set, state.services(), eligible, load);
+      Optional<NodeId> next = best.map(ServiceRecord::node);
+      boolean isVacant =
+          set.witness().filter(n -> !gone.test(n) && !state.draining().contains(n)).isEmpty();
+      boolean isFaulty =
+          ReplicaSetPlacement.records(state.services(), set.witness().stream().toList()).stream()
+              .anyMatch(witness -> witness.storageFault().isPresent());
+      if ((isVacant || best.filter(b -> isFaulty || isBetter(b, set, eligible)).isPresent())
+          && !next.equals(set.witness())
+          && next.filter(n -> leaving.containsKey(new Member(set.number(), n))).isEmpty()) {
+        next.ifPresent(n -> load.merge(n, 1, Integer::sum));
+        changed.add(set.wanting(set.replicas(), next));
+      }
+    }
+    return changed;
+  }
+
+  private void trackLeaving(List<OsdSet> sets, Set<NodeId> online, Instant now) {
+    leaving.replaceAll((member, seen) -> online.contains(member.node()) ? seen : now);
+    leaving.values().removeIf(seen -> now.isAfter(seen.plus(REJOIN_DELAY)));
+    for (OsdSet set : sets) {
+      set.keepers().members().stream()
+          .filter(n -> !set.keepers().wanted().contains(n))
+          .forEach(n -> leaving.put(new Member(set.number(), n), now));
+    }
+  }
+
+  /**
+   * Whether the candidate is better placed than the working witness, which is replaced only while
+   * its set is healthy.
+   */
+  private static boolean isBetter(
+      ServiceRecord candidate, OsdSet set, List<ServiceRecord> eligible) {
+    return set.keepers().isSettled()
+        && ReplicaSetPlacement.nodes(eligible).containsAll(set.keepers().members())
+        && ReplicaSetPlacement.records(eligible, set.witnesses()).stream()
+            .allMatch(witness -> preference(set, eligible).compare(candidate, witness) < 0);
+  }
+
+  private static Optional<ServiceRecord> best(
+      OsdSet set,
+      List<ServiceRecord> registered,
+      List<ServiceRecord> eligible,
+      Map<NodeId, Integer> load) {
+    return eligible.stream()
+        .filter(s -> !set.storesBlocks(s.node()))
+        .min(
+            preference(set, registered)
+                .thenComparing(s -> load.getOrDefault(s.node(), 0))
+                .thenComparing(s -> s.node().toString()));
+  }
+
+  private static Comparator<ServiceRecord> preference(OsdSet set, List<ServiceRecord> osds) {
+    List<ServiceRecord> replicas = ReplicaSetPlacement.records(osds, set.replicas());
+    return Comparator.comparing(ReplicaSetPlacement::isFull)
+        .thenComparing(s -> ReplicaSetPlacement.FailureDomainOverlap.of(replicas, s));
+  }
+
+  private static Map<NodeId, Integer> load(List<OsdSet> sets) {
+    Map<NodeId, Integer> load = new HashMap<>();
+    sets.forEach(s -> s.witness().ifPresent(n -> load.merge(n, 1, Integer::sum)));
+    return load;
+  }
+}

@@ -1,0 +1,200 @@
+package io.troupe.sharding.downing;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.ClusterMemberInfo;
+import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.directory.DirReplicaCount;
+import io.troupe.sharding.joining.FencedNodes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
+
+/**
+ * Periodically checks the cluster members, and evicts those that {@link NodeEvictionPolicy}
+ * selects.
+ */
+final class NodeEvictionActor {
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(200);
+
+  /** Older probe results are ignored. */
+  private static final Duration PROBE_MAX_AGE = Duration.ofSeconds(2);
+
+  private record Tick() {}
+
+  private NodeEvictionActor() {}
+
+  static Behavior<Object> create(NodeEvictionPolicy.Timeouts timeouts) {
+    return Behaviors.setup(
+        context -> {
+          context.setLoggerName(NodeEvictionActor.class);
+          Cluster cluster = Cluster.get(Adapter.toClassic(context.getSystem()));
+          NodeEvictionPolicy rule = new NodeEvictionPolicy(cluster.selfAddress(), timeouts);
+          Map<Address, TcpLivenessProbe> probes = new HashMap<>();
+          context
+              .getSystem()
+              .classicSystem()
+              .eventStream()
+              .subscribe(
+                  Adapter.toClassic(context.getSelf()), ThisActorSystemQuarantinedEvent.class);
+          context
+              .getSystem()
+              .classicSystem()
+              .eventStream()
+              .subscribe(Adapter.toClassic(context.getSelf()), RemoteContactEvent.class);
+          return Behaviors.withTimers(
+              timers -> {
+                timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
+                return Behaviors.receive(Object.class)
+                    .onMessage(
+                        Tick.class,
+                        tick -> {
+                          evictFenced(context, cluster);
+                          evictUnreachable(context, cluster, rule, probes);
+                          return Behaviors.same();
+                        })
+                    .onMessage(
+                        RemoteContactEvent.class,
+                        remoteContactEvent -> {
+                          rule.onRemoteContact(System.nanoTime());
+                          return Behaviors.same();
+                        })
+                    .onMessage(
+                        ThisActorSystemQuarantinedEvent.class,
+                        event -> {
+                          onQuarantined(context, cluster, rule, event.remoteAddress().address());
+                          return Behaviors.same();
+                        })
+                    .build();
+              });
+        });
+  }
+
+  /** Any node may do this, even to itself: the operator has decided, and the DIR may be down. */
+  private static void evictFenced(ActorContext<Object> context, Cluster cluster) {
+    FencedNodes fenced = FencedNodes.get(context.getSystem());
+    if (fenced.nodes().isEmpty()) {
+      return;
+    }
+    // A fenced peer that this node evicted would stop before it has stored the list, and restart.
+    boolean onlySelf =
+        ClusterMemberInfo.nodeOf(cluster.selfMember()).filter(fenced::contains).isPresent();
+    for (Member m : onlySelf ? List.of(cluster.selfMember()) : cluster.state().getMembers()) {
+      if (!m.status().equals(MemberStatus.down())
+          && ClusterMemberInfo.nodeOf(m).filter(fenced::contains).isPresent()) {
+        context.getLog().warn("member={} event=taken-out reason=fenced", m.address().hostPort());
+        cluster.down(m.address());
+      }
+    }
+  }
+
+  private static void evictUnreachable(
+      ActorContext<Object> context,
+      Cluster cluster,
+      NodeEvictionPolicy rule,
+      Map<Address, TcpLivenessProbe> probes) {
+    DirViewCache dirViewCache = DirViewCache.get(context.getSystem());
+    List<NodeId> dirMembers = dirViewCache.dirMembers();
+    List<NodeEvictionPolicy.Peer> peers = peers(cluster, dirViewCache, probes);
+    for (Address gone :
+        rule.toEvict(peers, dirMemberCount(cluster, dirMembers), System.nanoTime())) {
+      context.getLog().warn("member={} event=taken-out reason=unreachable", gone.hostPort());
+      cluster.down(gone);
+    }
+  }
+
+  /**
+   * Describes all members.
+   *
+   * @param probes the probes of unreachable members, kept between checks
+   */
+  private static List<NodeEvictionPolicy.Peer> peers(
+      Cluster cluster, DirViewCache dirViewCache, Map<Address, TcpLivenessProbe> probes) {
+    List<NodeId> dirMembers = dirViewCache.dirMembers();
+    List<NodeEvictionPolicy.Peer> peers = new ArrayList<>();
+    Set<Address> unreachable = new HashSet<>();
+    for (Member m : cluster.state().getMembers()) {
+      if (!m.status().equals(MemberStatus.down()) && !m.status().equals(MemberStatus.exiting())) {
+        boolean reachable = ClusterMemberInfo.isReachable(cluster, m);
+        if (!reachable) {
+          unreachable.add(m.address());
+        }
+        peers.add(
+            new NodeEvictionPolicy.Peer(
+                m.address(),
+                ClusterMemberInfo.nodeOf(m).map(Object::toString),
+                isDirMember(m, dirMembers),
+                reachable,
+                reachable
+                    ? TcpLivenessProbe.Outcome.OPENED
+                    : probeOutcome(m, dirViewCache, probes)));
+      }
+    }
+    probes.keySet().retainAll(unreachable);
+    return peers;
+  }
+
+  /** Probes a member. A decommissioned node counts as exited without a probe. */
+  private static TcpLivenessProbe.Outcome probeOutcome(
+      Member m, DirViewCache dirViewCache, Map<Address, TcpLivenessProbe> probes) {
+    return ClusterMemberInfo.nodeOf(m).filter(dirViewCache::isDecommissioned).isPresent()
+        ? TcpLivenessProbe.Outcome.REFUSED
+        : probe(m.address(), probes);
+  }
+
+  private static TcpLivenessProbe.Outcome probe(
+      Address address, Map<Address, TcpLivenessProbe> probes) {
+    return probes
+        .computeIfAbsent(
+            address, a -> TcpLivenessProbe.of(a.getHost().orElseThrow(), a.getPort().orElseThrow()))
+        .outcomeSince(System.nanoTime() - PROBE_MAX_AGE.toNanos());
+  }
+
+  /**
+   * Whether a node is a current DIR member. A node with role dir may also be a future or former
+   * one.
+   */
+  private static boolean isDirMember(Member m, List<NodeId> dirMembers) {
+    return m.hasRole(Role.DIR.label())
+        && (dirMembers.isEmpty()
+            || ClusterMemberInfo.nodeOf(m).filter(dirMembers::contains).isPresent());
+  }
+
+  /** The number of DIR members, taken from the cluster roles if the membership is unknown. */
+  private static int dirMemberCount(Cluster cluster, List<NodeId> dirMembers) {
+    if (!dirMembers.isEmpty()) {
+      return dirMembers.size();
+    }
+    int most = 1;
+    for (Member m : cluster.state().getMembers()) {
+      most = Math.max(most, DirReplicaCount.ofRoles(m.getRoles()));
+    }
+    return most;
+  }
+
+  private static void onQuarantined(
+      ActorContext<Object> context, Cluster cluster, NodeEvictionPolicy rule, Address by) {
+    DirViewCache dirViewCache = DirViewCache.get(context.getSystem());
+    List<NodeId> dirMembers = dirViewCache.dirMembers();
+    if (rule.isEvictedBy(
+        by, peers(cluster, dirViewCache, new HashMap<>()), dirMemberCount(cluster, dirMembers))) {
+      context
+          .getLog()
+          .error("event=taken-out by={}; this node was evicted and is stopping", by.hostPort());
+      cluster.down(cluster.selfAddress());
+    }
+  }
+}

@@ -1,0 +1,161 @@
+package io.troupe.sharding.downing;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.actor.Address;
+
+/**
+ * Decides which members this node evicts, without clock or I/O.
+ *
+ * <p>A node's data stays on its disk when it fails, so the two sides of a network partition never
+ * serve the same shard, and neither has to shut down. The DIR node decides alone. Without it no
+ * node can join anyway, and the others wait for it.
+ *
+ * <p>The DIR node may itself be isolated. If more than half of the other members are on unreachable
+ * hosts, it evicts none of those, unless a node on another host has just contacted it. This delays
+ * no join, since a joining node makes such contact.
+ *
+ * <p>With several DIR nodes, the one with the lowest address decides among those that reach a
+ * majority of them. Only one side of a partition can have a majority, so the sides never evict each
+ * other.
+ */
+final class NodeEvictionPolicy {
+  private static final Comparator<Address> BY_ADDRESS =
+      Comparator.comparing((Address a) -> a.getHost().orElse(""))
+          .thenComparing(a -> a.getPort().orElse(0));
+
+  /** A joining node makes contact twice a second. */
+  private static final Duration CONTACT_TTL = Duration.ofSeconds(3);
+
+  private final Address self;
+  private final Timeouts timeouts;
+  private final Map<Address, Long> unreachableSince = new HashMap<>();
+
+  /** The time until which this node is known not to be isolated. */
+  private Optional<Long> connectedUntil = Optional.empty();
+
+  /**
+   * How long a member must be unreachable to be evicted. A member whose process has exited is
+   * evicted immediately.
+   *
+   * @param hostUnreachable applies if the host is unreachable
+   * @param processHung applies if the process exists but is stopped or starved
+   */
+  record Timeouts(Duration hostUnreachable, Duration processHung) {
+    private long nanosWith(TcpLivenessProbe.Outcome probe) {
+      return switch (probe) {
+        case REFUSED -> 0;
+        case NONE -> hostUnreachable.toNanos();
+        case OPENED -> processHung.toNanos();
+      };
+    }
+  }
+
+  /**
+   * A cluster member.
+   *
+   * @param node the node id from its roles
+   * @param isDirMember whether it is a DIR member
+   * @param reachable false if it is marked unreachable and this node cannot reach it either
+   * @param probe the probe result, if it is unreachable
+   */
+  record Peer(
+      Address address,
+      Optional<String> node,
+      boolean isDirMember,
+      boolean reachable,
+      TcpLivenessProbe.Outcome probe) {}
+
+  NodeEvictionPolicy(Address self, Timeouts timeouts) {
+    this.self = self;
+    this.timeouts = timeouts;
+  }
+
+  /** Records that a node on another host has contacted this one. */
+  void onRemoteContact(long nowNanos) {
+    connectedUntil = Optional.of(nowNanos + CONTACT_TTL.toNanos());
+  }
+
+  /**
+   * Returns the members to evict now.
+   *
+   * @param peers all members, including this one
+   * @param dirMemberCount the number of DIR members
+   */
+  Set<Address> toEvict(Collection<Peer> peers, int dirMemberCount, long nowNanos) {
+    boolean decides = decides(peers, dirMemberCount);
+    boolean mayBeIsolated =
+        dirMemberCount == 1
+            && areMostHostsUnreachable(peers)
+            && connectedUntil.filter(until -> nowNanos - until < 0).isEmpty();
+    Set<Address> unreachable = new HashSet<>();
+    Set<String> reachableNodes = new HashSet<>();
+    for (Peer p : peers) {
+      if (p.reachable()) {
+        p.node().ifPresent(reachableNodes::add);
+      } else {
+        unreachable.add(p.address());
+        unreachableSince.putIfAbsent(p.address(), nowNanos);
+      }
+    }
+    unreachableSince.keySet().retainAll(unreachable);
+    Set<Address> toEvict = new HashSet<>();
+    for (Peer p : peers) {
+      if (p.reachable()) {
+        continue;
+      }
+      // A data directory has one owner at a time, so a node's return at another address proves that
+      // the old process has exited.
+      boolean replaced = p.node().filter(reachableNodes::contains).isPresent();
+      long silent = nowNanos - unreachableSince.getOrDefault(p.address(), nowNanos);
+      boolean mayBeOurFault = mayBeIsolated && p.probe() == TcpLivenessProbe.Outcome.NONE;
+      if (replaced || (decides && !mayBeOurFault && silent >= timeouts.nanosWith(p.probe()))) {
+        toEvict.add(p.address());
+      }
+    }
+    return toEvict;
+  }
+
+  /**
+   * Whether being quarantined by a member means that this node was evicted and must restart. That
+   * holds for a DIR member, unless a majority of the DIR is reachable without it; that member is
+   * then isolated or about to stop.
+   */
+  boolean isEvictedBy(Address by, Collection<Peer> peers, int dirMemberCount) {
+    boolean isDirMember = peers.stream().anyMatch(p -> p.isDirMember() && p.address().equals(by));
+    Set<Address> others = reachableDirMembers(peers);
+    others.remove(by);
+    return isDirMember && (dirMemberCount == 1 || others.size() <= dirMemberCount / 2);
+  }
+
+  private static boolean areMostHostsUnreachable(Collection<Peer> peers) {
+    long lost =
+        peers.stream()
+            .filter(p -> !p.reachable() && p.probe() == TcpLivenessProbe.Outcome.NONE)
+            .count();
+    return lost * 2 > peers.size() - 1;
+  }
+
+  private boolean decides(Collection<Peer> peers, int dirMemberCount) {
+    Set<Address> reached = reachableDirMembers(peers);
+    return reached.contains(self)
+        && reached.size() > dirMemberCount / 2
+        && reached.stream().allMatch(other -> BY_ADDRESS.compare(self, other) <= 0);
+  }
+
+  private static Set<Address> reachableDirMembers(Collection<Peer> peers) {
+    Set<Address> reached = new HashSet<>();
+    for (Peer p : peers) {
+      if (p.isDirMember() && p.reachable()) {
+        reached.add(p.address());
+      }
+    }
+    return reached;
+  }
+}

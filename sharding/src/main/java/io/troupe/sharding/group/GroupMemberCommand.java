@@ -1,0 +1,66 @@
+package io.troupe.sharding.group;
+
+import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.lease.LeaseReply;
+import io.troupe.lsm.WriteBatch;
+import io.troupe.lsm.group.GroupMemberStorage;
+import io.troupe.lsm.group.GroupMessage;
+import io.troupe.lsm.replicated.MemberId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** A node-local message to the actor of one group member. */
+sealed interface GroupMemberCommand {
+  record PeerMessage(MemberId from, MemberId to, GroupMessage message)
+      implements GroupMemberCommand {}
+
+  /** The known current members and the desired members. */
+  record SetDesiredMembers(List<NodeId> members, List<NodeId> wanted)
+      implements GroupMemberCommand {
+    public SetDesiredMembers {
+      members = List.copyOf(members);
+      wanted = List.copyOf(wanted);
+    }
+  }
+
+  /** A learner's announcement, with its snapshot progress. */
+  record LearnerAnnounced(MembershipChangePlan.Learner learner, int percent)
+      implements GroupMemberCommand {}
+
+  /**
+   * Leaves the group and deletes its local data.
+   *
+   * @param view the number of a membership without this node; the member stays if its log has that
+   *     or a newer one
+   */
+  record Leave(int view, CompletableFuture<Boolean> left) implements GroupMemberCommand {}
+
+  record Propose(WriteBatch batch, Epoch epoch, CompletableFuture<Long> done)
+      implements GroupMemberCommand {}
+
+  record MoveTo(NodeId node) implements GroupMemberCommand {}
+
+  /** Stops serving, until any member serves in a later epoch. */
+  record StepDown() implements GroupMemberCommand {}
+
+  /** Lets another member serve, if one can. */
+  record HandOver() implements GroupMemberCommand {}
+
+  record GetAppliedIndex(CompletableFuture<Long> answer) implements GroupMemberCommand {}
+
+  /** A task of the member, to be run on its thread. */
+  record Run(Runnable task) implements GroupMemberCommand {}
+
+  /** A reply to the lease request of the given view. */
+  record WrappedLeaseReply(long view, LeaseReply reply) implements GroupMemberCommand {}
+
+  record Tick() implements GroupMemberCommand {}
+
+  record Load() implements GroupMemberCommand {}
+
+  record Loaded(GroupMemberStorage start) implements GroupMemberCommand {}
+
+  /** The member failed to load or failed while running. */
+  record Failed(Throwable why) implements GroupMemberCommand {}
+}

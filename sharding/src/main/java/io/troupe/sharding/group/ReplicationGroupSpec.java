@@ -1,0 +1,72 @@
+package io.troupe.sharding.group;
+
+import io.troupe.actors.id.CellId;
+import io.troupe.actors.id.NodeId;
+import io.troupe.lsm.group.GroupId;
+import io.troupe.lsm.group.GroupRanges;
+import io.troupe.lsm.replicated.MemberId;
+import io.troupe.lsm.replicated.Membership;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The parameters with which a node starts its member of a group.
+ *
+ * @param name the application's name for the group, which identifies its data on disk
+ * @param cell the cell whose lease makes a member master
+ * @param known for a new group all voters, the same on each; for a joining member the nodes to
+ *     contact
+ * @param ranges the keys that the group owns
+ * @param lease the duration of the master's lease, which is renewed well before it expires
+ */
+public record ReplicationGroupSpec(
+    GroupId id,
+    String name,
+    CellId cell,
+    StartMode startMode,
+    List<NodeId> known,
+    GroupRanges ranges,
+    Duration lease) {
+  /** How a node starts if it has no state of the group. */
+  public enum StartMode {
+    /** Bootstrap the group without data. */
+    EMPTY,
+    /** Bootstrap the group with the data already in its ranges. */
+    ADOPTING,
+    /** Join an existing group and get the state from its members. */
+    JOINING
+  }
+
+  public ReplicationGroupSpec {
+    known = List.copyOf(known);
+  }
+
+  /** Describes a new, empty group with the given members. */
+  public ReplicationGroupSpec(
+      GroupId id, CellId cell, List<NodeId> first, GroupRanges ranges, Duration lease) {
+    this(id, cell.name(), cell, StartMode.EMPTY, first, ranges, lease);
+  }
+
+  Membership membership() {
+    return new Membership(
+        known.stream().map(ReplicationGroupSpec::member).collect(Collectors.toSet()));
+  }
+
+  /** The id of a node as an initial member. */
+  static MemberId member(NodeId node) {
+    return new MemberId(node.toString());
+  }
+
+  /**
+   * The id of a joining node. It is new each time, so that it is not mistaken for a former member.
+   */
+  static MemberId newMember(NodeId node, long incarnation) {
+    return new MemberId(node + "/" + Long.toHexString(incarnation));
+  }
+
+  static NodeId node(MemberId member) {
+    int slash = member.value().indexOf('/');
+    return NodeId.of(slash < 0 ? member.value() : member.value().substring(0, slash));
+  }
+}

@@ -1,0 +1,277 @@
+package io.troupe.sharding.joining;
+
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.id.NodeId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides how a node joins its cluster, from the results of probing the known addresses. Uses no
+ * clock or I/O.
+ *
+ * <p>A node joins only its own cluster, and not while another process has its node id. Only a node
+ * configured to do so may bootstrap a cluster, once it is sure that no peer is running or has
+ * searched long enough.
+ *
+ * <p>If several nodes may bootstrap, only one does, even in a race. Each announces its intent and
+ * probes the others again. The announcer with the lowest address proceeds once all others have
+ * withdrawn (the one-bit algorithm of Burns and Lynch).
+ */
+final class ClusterJoinPolicy {
+  /** A process that listens but does not reply may just be busy, so it gets this many probes. */
+  private static final int MAX_SILENT_PROBES = 3;
+
+  private final LocalNode localNode;
+  private final Timeouts timeouts;
+  private final Set<String> known = new LinkedHashSet<>();
+  private final Map<String, Found> results = new LinkedHashMap<>();
+  private final Map<String, Integer> silences = new LinkedHashMap<>();
+
+  /** When the search started or last found a member. */
+  private long aloneSince;
+
+  /** Whether this node has announced that it will bootstrap. */
+  private boolean announced;
+
+  /**
+   * The joining node.
+   *
+   * @param address its own {@code host:port}
+   * @param process see {@link Found.Node}
+   * @param seeds the nodes to join through; it may bootstrap if there are none or it is the first
+   * @param peers the members from its earlier runs
+   * @param former the peers that had already left, which are not waited for if unreachable or
+   *     repeatedly silent
+   */
+  record LocalNode(
+      NodeId node,
+      String address,
+      long process,
+      Optional<UUID> cluster,
+      List<String> seeds,
+      List<String> peers,
+      Set<String> former) {
+    boolean mayBootstrap() {
+      return seeds.isEmpty() || seeds.getFirst().equals(address);
+    }
+  }
+
+  /**
+   * How long a node that may bootstrap searches for unreachable peers.
+   *
+   * @param firstStart applies if it has never been a member
+   * @param rejoin applies if it had peers, so that a cluster may exist
+   */
+  record Timeouts(Duration firstStart, Duration rejoin) {}
+
+  /** The node's next action. */
+  sealed interface Action {
+    /** Keep probing the {@link #addresses}. */
+    record KeepProbing(String forWhat) implements Action {}
+
+    record Join(List<String> through) implements Action {}
+
+    /** Report {@link Stage#BEGINS} to peers. Only the results of later probes count. */
+    record Announce() implements Action {}
+
+    record Bootstrap() implements Action {}
+
+    record Refuse(String why) implements Action {}
+  }
+
+  ClusterJoinPolicy(LocalNode localNode, Timeouts timeouts, long nowNanos) {
+    this.localNode = localNode;
+    this.timeouts = timeouts;
+    this.aloneSince = nowNanos;
+    known.addAll(localNode.seeds());
+    known.addAll(localNode.peers());
+    known.remove(localNode.address());
+  }
+
+  /** The stage to report to peers while no member has been found. */
+  Stage stage() {
+    if (announced) {
+      return Stage.BEGINS;
+    }
+    return localNode.mayBootstrap() ? Stage.MAY_BEGIN : Stage.LOOKS;
+  }
+
+  /** The addresses to probe repeatedly. */
+  Set<String> addresses() {
+    return Set.copyOf(known);
+  }
+
+  void onProbeResult(String address, Found result) {
+    if (result instanceof Found.Node n && n.process() == localNode.process()) {
+      // The address is an alias of this process.
+      known.remove(address);
+      return;
+    }
+    results.put(address, result);
+    silences.merge(address, result instanceof Found.NoReply ? 1 : 0, (a, b) -> b == 0 ? 0 : a + b);
+    if (result instanceof Found.Node n) {
+      // The members found first may stop before admitting this node. The list may also include a
+      // previous incarnation, which must be confirmed as gone.
+      n.members().stream()
+          .filter(m -> !m.address().equals(localNode.address()))
+          .filter(m -> !isOtherCluster(n) || m.node().equals(localNode.node()))
+          .forEach(m -> known.add(m.address()));
+    }
+  }
+
+  /** The member addresses that peers have reported. */
+  Set<String> members() {
+    return results.values().stream()
+        .filter(Found.Node.class::isInstance)
+        .flatMap(n -> ((Found.Node) n).members().stream())
+        .map(Found.Resident::address)
+        .filter(a -> !a.equals(localNode.address()))
+        .collect(Collectors.toSet());
+  }
+
+  Action next(long nowNanos) {
+    if (known.isEmpty()) {
+      return new Action.Bootstrap();
+    }
+    List<String> members = new ArrayList<>();
+    for (Map.Entry<String, Found> e : results.entrySet()) {
+      if (e.getValue() instanceof Found.Node n) {
+        if (n.node().equals(localNode.node())) {
+          return new Action.Refuse(
+              "another process is node %s already, at %s: is this a copy of its data directory? Start it with an empty one"
+                  .formatted(localNode.node(), e.getKey()));
+        }
+        if (isOtherCluster(n) && localNode.seeds().contains(e.getKey())) {
+          return new Action.Refuse(
+              "%s is a node of another cluster (%s) than this one was a member of (%s)"
+                  .formatted(
+                      e.getKey(), n.cluster().orElseThrow(), localNode.cluster().orElseThrow()));
+        }
+        if (n.protocol() > Protocol.NEWEST && !isOtherCluster(n)) {
+          return new Action.Refuse(
+              "the cluster of %s uses protocol %d, and this version of Troupe knows up to %d: install the version that the other nodes run"
+                  .formatted(e.getKey(), n.protocol(), Protocol.NEWEST));
+        }
+        if (n.isMember() && !isOtherCluster(n)) {
+          members.add(e.getKey());
+        }
+      }
+    }
+    if (!members.isEmpty()) {
+      announced = false;
+      aloneSince = nowNanos;
+      return isPreviousIncarnationGone()
+          ? new Action.Join(members)
+          : new Action.KeepProbing("the node's previous process to stop");
+    }
+    return localNode.mayBootstrap()
+        ? tryBootstrap(nowNanos)
+        : new Action.KeepProbing(describePeers());
+  }
+
+  private boolean isOtherCluster(Found.Node n) {
+    return n.cluster().isPresent()
+        && localNode.cluster().isPresent()
+        && !n.cluster().equals(localNode.cluster());
+  }
+
+  /**
+   * Whether no previous incarnation is running. A running one would reply, and an unreachable one
+   * cannot interfere.
+   */
+  private boolean isPreviousIncarnationGone() {
+    return results.values().stream()
+        .filter(Found.Node.class::isInstance)
+        .flatMap(n -> ((Found.Node) n).members().stream())
+        .filter(m -> m.node().equals(localNode.node()) && !m.address().equals(localNode.address()))
+        .map(Found.Resident::address)
+        .allMatch(a -> !known.contains(a) || (results.containsKey(a) && !mayStillReply(a)));
+  }
+
+  private boolean mayStillReply(String address) {
+    return results.get(address) instanceof Found.NoReply
+        && silences.getOrDefault(address, 0) < MAX_SILENT_PROBES;
+  }
+
+  private Action tryBootstrap(long nowNanos) {
+    boolean allAnswered = true;
+    boolean allAsked = true;
+    for (String address : known) {
+      Found result = results.get(address);
+      if (result instanceof Found.Node n && !isOtherCluster(n)) {
+        boolean isLower = address.compareTo(localNode.address()) < 0;
+        if (n.stage() == Stage.BEGINS && isLower) {
+          announced = false;
+        }
+        // A peer that may bootstrap will see this node's announcement first.
+        boolean goesFirst =
+            n.stage() == Stage.BEGINS
+                || n.stage() == Stage.JOINS
+                || (n.stage() == Stage.MAY_BEGIN && isLower && !announced);
+        if (goesFirst) {
+          return new Action.KeepProbing(address + " to bootstrap the cluster");
+        }
+      }
+      allAsked &= result != null;
+      allAnswered &= isConclusive(address, result);
+    }
+    Duration limit = mayHaveClusterElsewhere() ? timeouts.rejoin() : timeouts.firstStart();
+    if (!allAnswered && nowNanos - aloneSince < limit.toNanos()) {
+      return new Action.KeepProbing(describePeers());
+    }
+    if (announced) {
+      return allAsked ? new Action.Bootstrap() : new Action.KeepProbing(describePeers());
+    }
+    announced = true;
+    results.clear();
+    return new Action.Announce();
+  }
+
+  /**
+   * Whether a cluster may exist elsewhere. A node that last ran alone is the whole cluster, unless
+   * a former peer may just be busy.
+   */
+  private boolean mayHaveClusterElsewhere() {
+    return localNode.peers().stream()
+        .anyMatch(p -> !localNode.former().contains(p) || mayStillReply(p));
+  }
+
+  /** Whether the result rules out an undiscovered member at the address. */
+  private boolean isConclusive(String address, @Nullable Found result) {
+    return switch (result) {
+      case null -> false;
+      case Found.Node n -> true;
+      case Found.NotListening n -> true;
+      // Another program may have taken the port.
+      case Found.NoReply s -> localNode.former().contains(address) && !mayStillReply(address);
+      case Found.Unreachable n -> localNode.former().contains(address);
+      case Found.NoSuchHost n -> localNode.former().contains(address);
+    };
+  }
+
+  /** Describes the state of each known address, for the operator. */
+  String describePeers() {
+    return known.stream().map(a -> a + " " + describe(a)).collect(Collectors.joining(", "));
+  }
+
+  private String describe(String address) {
+    return switch (results.get(address)) {
+      case null -> "(was not asked yet)";
+      case Found.NoSuchHost n -> "(the name has no address)";
+      case Found.Unreachable n -> "(cannot be reached)";
+      case Found.NotListening n -> "(no process listens there)";
+      case Found.NoReply s -> "(is not a Troupe node, or hangs)";
+      case Found.Node n when isOtherCluster(n) -> "(belongs to another cluster)";
+      case Found.Node n -> n.isMember() ? "(is a member)" : "(is also waiting to join)";
+    };
+  }
+}

@@ -1,0 +1,202 @@
+package io.troupe.sharding.joining;
+
+import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.ClusterSettings;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.MemberStatus;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Probes peers and joins or bootstraps the cluster, as {@link ClusterJoinPolicy} decides. Blocks
+ * the caller.
+ */
+public final class ClusterJoiner {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterJoiner.class);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final Duration PROBE_INTERVAL = Duration.ofMillis(500);
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+
+  private final ClusterSettings settings;
+  private final Cluster cluster;
+  private final PeerDiscoveryClient peerDiscoveryClient;
+  private final ClusterJoinPolicy clusterJoinPolicy;
+  private final AtomicReference<Stage> stage;
+  private final StartupWaitReason startupWaitReason;
+  private final FencedNodes fenced;
+  private final Map<String, PendingProbe> probes = new HashMap<>();
+  private List<String> joinsThrough = List.of();
+  private boolean bootstrapping;
+  private long lastContactAt;
+  private long lastLoggedAt;
+
+  private record PendingProbe(CompletableFuture<Found> answer, long at) {}
+
+  private ClusterJoiner(ActorSystem<?> system, ClusterSettings s, AtomicReference<Stage> stage) {
+    this.settings = s;
+    this.cluster = Cluster.get(system.classicSystem());
+    this.peerDiscoveryClient = new PeerDiscoveryClient(system, s.node());
+    this.stage = stage;
+    this.startupWaitReason = StartupWaitReason.get(system);
+    this.fenced = FencedNodes.get(system);
+    fenced.load(s.memory());
+    ClusterJoinPolicy.LocalNode localNode =
+        new ClusterJoinPolicy.LocalNode(
+            s.node(),
+            ClusterNode.addressOf(system),
+            cluster.selfUniqueAddress().longUid(),
+            s.memory().cluster(),
+            s.seeds(),
+            s.rejoin(),
+            s.memory().formerMembers());
+    this.clusterJoinPolicy =
+        new ClusterJoinPolicy(
+            localNode,
+            new ClusterJoinPolicy.Timeouts(
+                s.config().getDuration("pekko.cluster.seed-node-timeout"),
+                s.config().getDuration("troupe.node.begin-after")),
+            System.nanoTime());
+    stage.set(clusterJoinPolicy.stage());
+    this.lastLoggedAt = System.nanoTime();
+    this.lastContactAt = lastLoggedAt - PROBE_INTERVAL.toNanos();
+  }
+
+  /**
+   * Returns when the node is a member.
+   *
+   * @throws IllegalStateException if it cannot join, or has not joined within the limit
+   */
+  public static void join(ActorSystem<?> system, ClusterSettings s, Duration limit)
+      throws InterruptedException {
+    long end = System.nanoTime() + limit.toNanos();
+    AtomicReference<Stage> stage = new AtomicReference<>(Stage.LOOKS);
+    ClusterJoiner clusterJoiner = new ClusterJoiner(system, s, stage);
+    system.systemActorOf(
+        Reception.create(s.node(), stage::get, s.memory()),
+        Reception.NAME,
+        DispatcherSelector.blocking());
+    CompletableFuture<Boolean> up = new CompletableFuture<>();
+    clusterJoiner.cluster.registerOnMemberUp(() -> up.complete(true));
+    do {
+      clusterJoiner.requireUnfenced();
+      if (clusterJoiner.isAdmitted()) {
+        clusterJoiner.contactMembers();
+      } else {
+        clusterJoiner.discover();
+      }
+      if (System.nanoTime() - end >= 0) {
+        throw clusterJoiner.timeoutError(limit);
+      }
+    } while (!awaitUp(up));
+    clusterJoiner.startupWaitReason.set("");
+  }
+
+  private static boolean awaitUp(CompletableFuture<Boolean> up) throws InterruptedException {
+    try {
+      return up.get(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException | ExecutionException e) {
+      return false;
+    }
+  }
+
+  private void requireUnfenced() {
+    if (fenced.contains(settings.node())) {
+      throw new IllegalStateException(FencedNodes.refusal(settings.node()));
+    }
+  }
+
+  private boolean isAdmitted() {
+    return bootstrapping || !cluster.selfMember().status().equals(MemberStatus.removed());
+  }
+
+  /**
+   * Performs one discovery step. Repeated until admission, since the chosen members may stop before
+   * then.
+   */
+  private void discover() {
+    probePeers();
+    requireUnfenced();
+    switch (clusterJoinPolicy.next(System.nanoTime())) {
+      case ClusterJoinPolicy.Action.Announce a -> {
+        stage.set(clusterJoinPolicy.stage());
+        probes.clear();
+      }
+      case ClusterJoinPolicy.Action.Bootstrap b -> {
+        bootstrapping = true;
+        cluster.join(cluster.selfAddress());
+      }
+      case ClusterJoinPolicy.Action.Join(List<String> through) -> {
+        stage.set(Stage.JOINS);
+        // Restarting the join at each step would keep it from completing.
+        if (Collections.disjoint(through, joinsThrough)) {
+          joinsThrough = through;
+          cluster.joinSeedNodes(through.stream().map(ClusterNode::address).toList());
+        }
+      }
+      case ClusterJoinPolicy.Action.Refuse(String why) -> throw new IllegalStateException(why);
+      case ClusterJoinPolicy.Action.KeepProbing(String what) -> {
+        stage.set(clusterJoinPolicy.stage());
+        startupWaitReason.set(what);
+        logWaiting(what);
+      }
+    }
+  }
+
+  /**
+   * Contacts the members. The join may need an eviction, for which the DIR node must know that it
+   * is not isolated.
+   */
+  private void contactMembers() {
+    long now = System.nanoTime();
+    if (now - lastContactAt >= PROBE_INTERVAL.toNanos()) {
+      lastContactAt = now;
+      clusterJoinPolicy.members().forEach(peerDiscoveryClient::greet);
+    }
+  }
+
+  private void probePeers() {
+    long now = System.nanoTime();
+    for (String address : clusterJoinPolicy.addresses()) {
+      PendingProbe last = probes.get(address);
+      if (last != null && last.answer().isDone()) {
+        clusterJoinPolicy.onProbeResult(address, last.answer().join());
+      }
+      if (last == null || (last.answer().isDone() && now - last.at() >= PROBE_INTERVAL.toNanos())) {
+        probes.put(
+            address,
+            new PendingProbe(peerDiscoveryClient.greet(address).toCompletableFuture(), now));
+      }
+    }
+  }
+
+  /** Periodically logs what the node waits for, since an operator may have to start other nodes. */
+  private void logWaiting(String what) {
+    if (System.nanoTime() - lastLoggedAt >= LOG_INTERVAL.toNanos()) {
+      lastLoggedAt = System.nanoTime();
+      LOG.warn(
+          "node={} event=waits-for-its-cluster for=\"{}\" hint=\"{}\"",
+          settings.node(),
+          what,
+          "if these nodes are permanently lost, stop one of the waiting nodes and start it without"
+              + " --seed and --join");
+    }
+  }
+
+  private IllegalStateException timeoutError(Duration limit) {
+    return new IllegalStateException(
+        "cannot join the cluster within %d s: %s"
+            .formatted(limit.toSeconds(), clusterJoinPolicy.describePeers()));
+  }
+}

@@ -1,0 +1,258 @@
+package io.troupe.sharding.link;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.TlsContext;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.agrona.CloseHelper;
+
+/**
+ * A client's connection to a {@link NodePortServer} or a {@link LegacyRequestServer}. Thread-safe.
+ */
+public final class ClientRequestConnection implements AutoCloseable {
+  /** The request number reserved for pings. */
+  static final long PING = 0;
+
+  /** The request number reserved for messages that a node pushes to the client. */
+  static final long PUSH = -1;
+
+  private static final int CONNECT_MILLIS = 2_000;
+  private static final int PREAMBLE_MILLIS = 5_000;
+
+  /** Generous, because TLS between two cold JVMs on a busy machine takes many seconds. */
+  static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(20);
+
+  /** How long a node may leave pings without an answer. */
+  private static final long PING_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final DuplexConnection duplexConnection;
+  private final CompletableFuture<byte[]> greeted = new CompletableFuture<>();
+  private final AtomicLong numbers = new AtomicLong();
+  private final Map<Long, CompletableFuture<byte[]>> pending = new ConcurrentHashMap<>();
+  private volatile Consumer<byte[]> pushListener = news -> {};
+  private volatile boolean closed;
+
+  // Guarded by this.
+  private int pings;
+  private long pingedAt;
+
+  /** The time of the first request since the node's last message. */
+  private OptionalLong awaitingSince = OptionalLong.empty();
+
+  private ClientRequestConnection(
+      SocketChannel channel, TlsContext tlsContext, int maxMessageBytes, Executor blocking)
+      throws IOException {
+    TcpLinkListener.keepAlive(channel);
+    this.duplexConnection =
+        new DuplexConnection(
+            channel,
+            tlsContext::connecting,
+            maxMessageBytes,
+            "answers",
+            this::received,
+            this::onClosed,
+            blocking);
+  }
+
+  /** A new link, and the node at its other end. */
+  public record Opened(ClientRequestConnection link, NodeHandshakeInfo peer) {}
+
+  /**
+   * Connects to a {@link NodePortServer}, and waits for the node's handshake.
+   *
+   * @param blocking runs tasks that may wait for the socket
+   * @return empty if the process accepts no links on that port, as in release 0.2
+   */
+  public static Optional<Opened> open(
+      InetSocketAddress to, TlsContext tlsContext, int maxMessageBytes, Executor blocking)
+      throws IOException {
+    SocketChannel channel = SocketChannel.open();
+    AutoCloseable owner = channel;
+    try {
+      channel.socket().connect(to, CONNECT_MILLIS);
+      channel.socket().setSoTimeout(PREAMBLE_MILLIS);
+      if (!PortMultiplexer.requestLink(channel.socket())) {
+        channel.close();
+        return Optional.empty();
+      }
+      ClientRequestConnection link =
+          new ClientRequestConnection(channel, tlsContext, maxMessageBytes, blocking);
+      owner = link;
+      return Optional.of(
+          new Opened(link, NodeHandshakeInfo.decode(link.greet(new byte[0], HANDSHAKE_LIMIT))));
+    } catch (IOException | RuntimeException e) {
+      CloseHelper.quietClose(owner);
+      throw e;
+    }
+  }
+
+  /**
+   * Connects to a {@link LegacyRequestServer}, and waits for the node's reply.
+   *
+   * @param blocking runs tasks that may wait for the socket
+   * @throws IOException also if another process listens there
+   */
+  public static ClientRequestConnection connect(
+      InetSocketAddress to,
+      TlsContext tlsContext,
+      NodeId node,
+      int maxMessageBytes,
+      Executor blocking)
+      throws IOException {
+    SocketChannel channel = SocketChannel.open();
+    AutoCloseable owner = channel;
+    try {
+      channel.socket().connect(to, CONNECT_MILLIS);
+      ClientRequestConnection link =
+          new ClientRequestConnection(channel, tlsContext, maxMessageBytes, blocking);
+      owner = link;
+      byte[] greeting = LegacyRequestServer.greeting(node);
+      if (!Arrays.equals(link.greet(greeting, Duration.ofMillis(CONNECT_MILLIS)), greeting)) {
+        throw new IOException("node " + node + " does not answer at " + to);
+      }
+      return link;
+    } catch (IOException | RuntimeException e) {
+      CloseHelper.quietClose(owner);
+      throw e;
+    }
+  }
+
+  private byte[] greet(byte[] greeting, Duration limit) throws IOException {
+    duplexConnection.start();
+    duplexConnection.send(LengthPrefixedFrameCodec.encode(greeting));
+    try {
+      return greeted.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new IOException("it does not answer, or refuses this client's key", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
+  }
+
+  private void received(byte[] message) {
+    recordActivity();
+    if (!greeted.isDone()) {
+      greeted.complete(message);
+      return;
+    }
+    long number = ByteBuffer.wrap(message).getLong();
+    if (number == PUSH) {
+      pushListener.accept(Arrays.copyOfRange(message, Long.BYTES, message.length));
+      return;
+    }
+    CompletableFuture<byte[]> asked = pending.remove(number);
+    if (asked != null) {
+      asked.complete(Arrays.copyOfRange(message, Long.BYTES, message.length));
+    }
+  }
+
+  /**
+   * Sets the listener for pushed messages, which runs on the reader thread. Call it before the
+   * first request.
+   */
+  public void listen(Consumer<byte[]> listener) {
+    pushListener = listener;
+  }
+
+  /**
+   * Sends a request.
+   *
+   * @param limit passed to the node, which may abandon the request after it
+   * @return the reply, completed on the reader thread, so dependent stages must not block. It fails
+   *     immediately if the connection closes, but never times out; the caller completes it to stop
+   *     waiting
+   */
+  public CompletableFuture<byte[]> ask(byte[] request, Duration limit) {
+    recordRequest(System.nanoTime());
+    long number = numbers.incrementAndGet();
+    CompletableFuture<byte[]> reply = new CompletableFuture<>();
+    pending.put(number, reply);
+    var unused = reply.whenComplete((bytes, failure) -> pending.remove(number));
+    if (!duplexConnection.send(
+            LengthPrefixedFrameCodec.encode(number, (int) limit.toMillis(), request))
+        || closed) {
+      fail(number);
+    }
+    return reply;
+  }
+
+  private synchronized void recordRequest(long now) {
+    if (awaitingSince.isEmpty()) {
+      awaitingSince = OptionalLong.of(now);
+    }
+  }
+
+  private synchronized void recordActivity() {
+    pings = 0;
+    awaitingSince = OptionalLong.empty();
+  }
+
+  /**
+   * Whether the node has sent nothing, not even a ping reply, for a second after a request. It may
+   * be isolated or hung, and confirming that takes longer than a failover.
+   *
+   * @param now the value of {@link System#nanoTime}
+   */
+  public synchronized boolean isOverdue(long now) {
+    return awaitingSince.isPresent() && now - awaitingSince.getAsLong() > OVERDUE_NANOS;
+  }
+
+  /**
+   * Checks that the node is alive, however long requests take. Call it about every second.
+   *
+   * @return false if the node has not replied for a while
+   */
+  public boolean ping() {
+    boolean alive;
+    synchronized (this) {
+      long now = System.nanoTime();
+      // One unanswered ping is not enough: this process may have been paused before reading the
+      // reply.
+      alive = pings < 2 || now - pingedAt < PING_TIMEOUT_NANOS;
+      pingedAt = pings == 0 ? now : pingedAt;
+      pings++;
+    }
+    duplexConnection.send(LengthPrefixedFrameCodec.encode(PING, 0, new byte[0]));
+    return alive;
+  }
+
+  private void fail(long number) {
+    CompletableFuture<byte[]> asked = pending.remove(number);
+    if (asked != null) {
+      asked.completeExceptionally(new IOException("the connection is closed"));
+    }
+  }
+
+  public boolean isClosed() {
+    return closed;
+  }
+
+  private void onClosed() {
+    closed = true;
+    greeted.completeExceptionally(new IOException("the connection is closed"));
+    pending.keySet().forEach(this::fail);
+  }
+
+  @Override
+  public void close() {
+    duplexConnection.close();
+  }
+}

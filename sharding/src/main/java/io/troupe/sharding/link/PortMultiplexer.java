@@ -1,0 +1,249 @@
+package io.troupe.sharding.link;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.agrona.CloseHelper;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets client links and Artery share one TCP port. A connection that begins with {@link #PREAMBLE}
+ * gets it echoed and is handed over, so a link pays nothing afterwards. Pekko cannot adopt a
+ * socket, so one thread relays all other connections, byte for byte, to Artery's loopback port.
+ */
+final class PortMultiplexer implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PortMultiplexer.class);
+
+  /** A TLS record of an impossible version: Artery hangs up on it at once, with or without TLS. */
+  private static final byte[] PREAMBLE = {22, 0, 'T', 'R', 'O', 'U', 'P', 1};
+
+  private static final int BACKLOG = 1_024;
+  private static final int BUFFER_BYTES = 64 << 10;
+
+  /** Connections that have not sent their first bytes; one more displaces the oldest. */
+  private static final int MAX_UNDECIDED = 1_024;
+
+  /** After a failed accept, which usually means that no file descriptor is left. */
+  private static final long ACCEPT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  private final ServerSocketChannel server;
+  private final Selector selector;
+  private final Consumer<SocketChannel> links;
+  private final Thread thread = Thread.ofPlatform().daemon().name("node-port").unstarted(this::run);
+  private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
+  private final SequencedSet<RelaySocket> undecided = new LinkedHashSet<>();
+  private int arteryPort;
+  private volatile boolean closed;
+
+  /**
+   * Binds the port. Connections wait in the backlog until {@link #start}.
+   *
+   * @param links takes over a client's connection, without blocking
+   */
+  PortMultiplexer(InetSocketAddress address, Consumer<SocketChannel> links) throws IOException {
+    this.links = links;
+    this.server = ServerSocketChannel.open();
+    try {
+      server.socket().bind(address, BACKLOG);
+      server.configureBlocking(false);
+      this.selector = Selector.open();
+      server.register(selector, SelectionKey.OP_ACCEPT);
+    } catch (IOException | RuntimeException e) {
+      server.close();
+      throw e;
+    }
+  }
+
+  /** The client's side. Returns false if the peer hangs up or answers something else. */
+  static boolean requestLink(Socket socket) throws IOException {
+    try {
+      socket.getOutputStream().write(PREAMBLE);
+      return Arrays.equals(socket.getInputStream().readNBytes(PREAMBLE.length), PREAMBLE);
+    } catch (SocketException reset) {
+      return false;
+    }
+  }
+
+  int port() {
+    return server.socket().getLocalPort();
+  }
+
+  void start(int loopbackPortOfArtery) {
+    arteryPort = loopbackPortOfArtery;
+    thread.start();
+  }
+
+  private void run() {
+    try {
+      while (!closed) {
+        selector.select(this::ready);
+      }
+    } catch (IOException e) {
+      LOG.error("port={} event=port-failed", port(), e);
+    } finally {
+      selector.keys().forEach(key -> CloseHelper.quietClose(key.channel()));
+      CloseHelper.quietClose(selector);
+    }
+  }
+
+  private void ready(SelectionKey key) {
+    if (!(key.attachment() instanceof RelaySocket relaySocket)) {
+      accept();
+      return;
+    }
+    try {
+      relaySocket.ready();
+    } catch (IOException | RuntimeException e) { // one connection must not end the port
+      LOG.debug("event=connection-over reason=\"{}\"", e.toString());
+      relaySocket.close();
+    }
+  }
+
+  private void accept() {
+    try {
+      SocketChannel channel = server.accept();
+      if (channel != null) {
+        undecided.add(new RelaySocket(channel, false));
+      }
+      if (undecided.size() > MAX_UNDECIDED) {
+        undecided.getFirst().close();
+      }
+    } catch (IOException e) {
+      LOG.debug("event=accept-failed reason=\"{}\"", e.toString());
+      LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
+    }
+  }
+
+  /** One socket. It is read only while its peer has nothing left to write, which bounds memory. */
+  private final class RelaySocket {
+    private final SocketChannel channel;
+    private final SelectionKey key;
+    private final boolean isArtery;
+    private final ByteBuffer first = ByteBuffer.allocate(PREAMBLE.length);
+    private ByteBuffer unwritten = ByteBuffer.allocate(0);
+    private @Nullable RelaySocket peer;
+
+    RelaySocket(SocketChannel channel, boolean isArtery) throws IOException {
+      this.channel = channel;
+      this.isArtery = isArtery;
+      try {
+        channel.configureBlocking(false);
+        channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        TcpLinkListener.keepAlive(
+            channel); // Artery never writes, so it would not notice a dead host
+        this.key = channel.register(selector, SelectionKey.OP_READ, this);
+      } catch (IOException e) {
+        channel.close();
+        throw e;
+      }
+    }
+
+    void ready() throws IOException {
+      RelaySocket other = peer;
+      if (other == null) {
+        decide();
+      } else if (channel.finishConnect()) {
+        if (key.isConnectable()) {
+          key.interestOps(SelectionKey.OP_READ | SelectionKey.OP_WRITE);
+        }
+        if (key.isWritable()) {
+          flush(other);
+        }
+        if (key.isReadable()) {
+          relay(other);
+        }
+      }
+    }
+
+    private void decide() throws IOException {
+      if (channel.read(first) < 0) {
+        close();
+      } else if (!first.duplicate().flip().equals(ByteBuffer.wrap(PREAMBLE, 0, first.position()))) {
+        connectToArtery();
+      } else if (!first.hasRemaining()) {
+        undecided.remove(this);
+        key.cancel();
+        channel.write(first.flip()); // always fits into the empty socket buffer
+        links.accept(channel);
+      }
+    }
+
+    private void connectToArtery() throws IOException {
+      undecided.remove(this);
+      key.interestOps(0);
+      RelaySocket artery = new RelaySocket(SocketChannel.open(), true);
+      peer = artery;
+      artery.peer = this;
+      artery.unwritten = first.flip();
+      boolean isConnected =
+          artery.channel.connect(
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), arteryPort));
+      artery.key.interestOps(
+          isConnected ? SelectionKey.OP_READ | SelectionKey.OP_WRITE : SelectionKey.OP_CONNECT);
+    }
+
+    private void relay(RelaySocket to) throws IOException {
+      if (channel.read(buffer.clear()) >= 0) {
+        to.channel.write(buffer.flip());
+        if (buffer.hasRemaining()) {
+          to.unwritten = ByteBuffer.allocate(buffer.remaining()).put(buffer).flip();
+          to.key.interestOpsOr(SelectionKey.OP_WRITE);
+          key.interestOpsAnd(~SelectionKey.OP_READ);
+        }
+      } else if (isArtery) {
+        close();
+      } else {
+        // A full close could reset the connection before Artery has read the last messages.
+        key.interestOpsAnd(~SelectionKey.OP_READ);
+        to.channel.shutdownOutput();
+      }
+    }
+
+    private void flush(RelaySocket from) throws IOException {
+      channel.write(unwritten);
+      if (!unwritten.hasRemaining()) {
+        key.interestOpsAnd(~SelectionKey.OP_WRITE);
+        from.key.interestOpsOr(SelectionKey.OP_READ);
+      }
+    }
+
+    void close() {
+      undecided.remove(this);
+      CloseHelper.quietClose(channel);
+      if (peer != null) {
+        CloseHelper.quietClose(peer.channel);
+      }
+    }
+  }
+
+  /** Returns when the port is free again. */
+  @Override
+  public void close() {
+    closed = true;
+    selector.wakeup();
+    try {
+      thread.join(TimeUnit.SECONDS.toMillis(5));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    if (!thread.isAlive()) {
+      CloseHelper.quietCloseAll(server, selector);
+    }
+  }
+}

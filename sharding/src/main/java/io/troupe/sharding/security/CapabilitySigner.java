@@ -1,0 +1,154 @@
+package io.troupe.sharding.security;
+
+import io.troupe.actors.access.Capability;
+import io.troupe.actors.access.SecretWanted;
+import io.troupe.actors.ask.InlineAskPattern;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.sharding.SystemActorRouter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+
+/**
+ * Signs capabilities, and fetches other nodes' signing keys over the cluster's connections.
+ * Thread-safe.
+ */
+public final class CapabilitySigner {
+  private static final String NAME = "signer";
+  private static final Duration LIMIT = Duration.ofSeconds(2);
+
+  private record KeyId(NodeId signer, long number) {}
+
+  private final ActorSystem<?> system;
+  private final NodeId self;
+  private final CapabilitySigningKeys keys = new CapabilitySigningKeys(System::nanoTime);
+  private final SystemActorRouter<SecretWanted> others;
+  private final Map<KeyId, CompletableFuture<Result<byte[]>>> fetched = new ConcurrentHashMap<>();
+
+  private CapabilitySigner(ActorSystem<?> system, NodeId self) {
+    this.system = system;
+    this.self = self;
+    this.others = new SystemActorRouter<>(system, NAME);
+  }
+
+  /** Starts a node's signer. */
+  public static CapabilitySigner start(ActorSystem<?> system, NodeId self) {
+    CapabilitySigner signer = new CapabilitySigner(system, self);
+    var unused =
+        system.systemActorOf(
+            Behaviors.<SecretWanted>receiveMessage(
+                wanted -> {
+                  wanted.replyTo().tell(signer.answer(wanted));
+                  return Behaviors.same();
+                }),
+            NAME,
+            Props.empty());
+    return signer;
+  }
+
+  /** Only OSDs verify capabilities. The refusal is temporary: gossip may not have a new OSD yet. */
+  private Result<byte[]> answer(SecretWanted wanted) {
+    Address requester = wanted.replyTo().path().address();
+    for (Member member : Cluster.get(system.classicSystem()).state().getMembers()) {
+      if (member.address().equals(requester) && member.hasRole(Role.OSD.label())) {
+        return localSecret(wanted.keyNumber());
+      }
+    }
+    return Result.failed(Errno.EAGAIN, requester + " is not a member with role osd");
+  }
+
+  private Result<byte[]> localSecret(long number) {
+    return keys.find(number).<Result<byte[]>>map(Result::ok).orElse(Result.failed(Errno.ENOENT));
+  }
+
+  /**
+   * Signs a capability that is valid from now on.
+   *
+   * @param locations the locations of the file and of each further file in its run, all in the same
+   *     view
+   */
+  public byte[] sign(
+      CertificateSubject certificateSubject, FileId file, int rights, List<XLocSet> locations) {
+    CapabilitySigningKeys.Secret secret = keys.current();
+    List<OsdId> osds =
+        locations.stream()
+            .flatMap(x -> x.replicas().stream())
+            .flatMap(r -> r.osds().stream())
+            .distinct()
+            .toList();
+    return new Capability(
+            self,
+            secret.number(),
+            certificateSubject.uuid(),
+            file,
+            rights,
+            locations.getFirst().version(),
+            Instant.now().plus(Capability.VALIDITY),
+            osds,
+            locations.size())
+        .signed(secret.bytes());
+  }
+
+  /**
+   * Gets a node's signing secret. Fails with ENOENT if the node does not have it, or ETIMEDOUT if
+   * it does not reply.
+   */
+  public CompletionStage<Result<byte[]>> secret(NodeId signer, long number) {
+    if (signer.equals(self)) {
+      return CompletableFuture.completedFuture(localSecret(number));
+    }
+    KeyId id = new KeyId(signer, number);
+    CompletableFuture<Result<byte[]>> mine = new CompletableFuture<>();
+    CompletableFuture<Result<byte[]>> known = fetched.putIfAbsent(id, mine);
+    if (known != null) {
+      return known;
+    }
+    var unused =
+        fetch(id)
+            .thenAccept(
+                answer -> {
+                  if (answer instanceof Result.Ok<byte[]>) {
+                    system
+                        .scheduler()
+                        .scheduleOnce(
+                            CapabilitySigningKeys.ROTATION_INTERVAL,
+                            () -> fetched.remove(id),
+                            system.executionContext());
+                  } else {
+                    fetched.remove(id);
+                  }
+                  mine.complete(answer);
+                });
+    return mine;
+  }
+
+  private CompletableFuture<Result<byte[]>> fetch(KeyId id) {
+    Result<byte[]> timeout =
+        Result.failed(Errno.ETIMEDOUT, "the MRC that has signed the capability does not answer");
+    return others
+        .to(id.signer())
+        .map(
+            to ->
+                InlineAskPattern.<SecretWanted, Result<byte[]>>ask(
+                        to, r -> new SecretWanted(id.number(), r), LIMIT, system)
+                    .exceptionally(e -> timeout))
+        .orElse(CompletableFuture.completedFuture(timeout));
+  }
+}

@@ -1,0 +1,217 @@
+package io.troupe.sharding.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.Handover;
+import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+final class MasterBalancerTest {
+  private static final Duration PACE = Duration.ofSeconds(30);
+  private static final List<NodeId> NODES = List.of(node(0), node(1), node(2));
+
+  private Instant now = Instant.EPOCH;
+  private final MasterBalancer masterBalancer = new MasterBalancer(PACE, now);
+  private final Map<PartitionId, NodeId> masters = new HashMap<>();
+  private long epoch;
+
+  private static NodeId node(int number) {
+    return new NodeId(new UUID(0, number));
+  }
+
+  private static PartitionId partition(int number) {
+    return new PartitionId(new VolumeId(new UUID(1, number)), 0);
+  }
+
+  /**
+   * Simulates one second in which masters report and perform hand-overs, and returns the
+   * hand-overs.
+   */
+  private List<Handover> advanceOneSecond(Map<NodeId, Long> alone) {
+    now = now.plusSeconds(1);
+    epoch++;
+    List<MemberStatus> members = NODES.stream().map(n -> new MemberStatus(n, true, 100)).toList();
+    for (NodeId n : NODES) {
+      List<PartitionStatus> served =
+          masters.entrySet().stream()
+              .filter(e -> e.getValue().equals(n))
+              .map(e -> new PartitionStatus(e.getKey(), n, epoch, 1, members))
+              .toList();
+      masterBalancer.reported(served, now);
+    }
+    for (NodeId n : NODES) {
+      List<Handover> handovers = masterBalancer.handoversFor(n, alone, online -> true, now);
+      handovers.forEach(h -> masters.put(h.partition(), h.to()));
+      if (!handovers.isEmpty()) {
+        return handovers;
+      }
+    }
+    return List.of();
+  }
+
+  private long count(NodeId node) {
+    return masters.values().stream().filter(node::equals).count();
+  }
+
+  @Test
+  void convergesWithOneMoveAtATime() {
+    Random random = new Random(5);
+    for (int round = 0; round < 20; round++) {
+      for (int i = 0; i < 20; i++) {
+        masters.put(partition(i), NODES.get(random.nextInt(1 + random.nextInt(3))));
+      }
+      int moves = 0;
+      for (int s = 0; s < 3600; s++) {
+        int handovers = advanceOneSecond(Map.of()).size();
+        assertThat(handovers).isLessThanOrEqualTo(1);
+        moves += handovers;
+      }
+      assertThat(moves).isLessThanOrEqualTo(20);
+      assertThat(NODES).allMatch(n -> count(n) >= 6 && count(n) <= 8);
+      for (int s = 0; s < 3600; s++) {
+        assertThat(advanceOneSecond(Map.of())).isEmpty();
+      }
+    }
+  }
+
+  /** The successor may have lacked a recent write. */
+  @Test
+  void failedHandoverIsRetried() {
+    masters.put(partition(0), node(0));
+    masters.put(partition(1), node(0));
+    List<MemberStatus> members = NODES.stream().map(n -> new MemberStatus(n, true, 100)).toList();
+    List<PartitionStatus> unchanged =
+        masters.keySet().stream().map(p -> new PartitionStatus(p, node(0), 1, 1, members)).toList();
+
+    int handovers = 0;
+    for (int s = 0; s < 120; s++) {
+      now = now.plusSeconds(1);
+      masterBalancer.reported(unchanged, now);
+      handovers += masterBalancer.handoversFor(node(0), Map.of(), online -> true, now).size();
+    }
+
+    assertThat(handovers).isBetween(2, 3);
+  }
+
+  @Test
+  void unreplicatedPartitionsCountAsLoad() {
+    masters.put(partition(0), node(0));
+    masters.put(partition(1), node(0));
+
+    for (int s = 0; s < 3600; s++) {
+      advanceOneSecond(Map.of(node(1), 5L, node(2), 5L));
+    }
+
+    assertThat(count(node(0))).isEqualTo(2);
+  }
+
+  @Test
+  void manualMoveStartsLongCooldown() {
+    masters.put(partition(0), node(1));
+    masters.put(partition(1), node(0));
+    masters.put(partition(2), node(0));
+    advanceOneSecond(Map.of());
+
+    masterBalancer.requestMove(partition(0), node(0), now);
+
+    assertThat(advanceOneSecond(Map.of())).containsExactly(new Handover(partition(0), node(0)));
+    for (int s = 0; s < 3000; s++) {
+      advanceOneSecond(Map.of());
+      assertThat(masters.get(partition(0))).isEqualTo(node(0));
+    }
+  }
+
+  /** The node may have a damaged record, and would return EIO until it restarts. */
+  @Test
+  void resignedMasterDoesNotGetPartitionBackImmediately() {
+    Map<NodeId, Long> alone = Map.of(node(1), 1L, node(2), 1L);
+    masters.put(partition(0), node(0));
+    masterBalancer.recordStart(node(0), Instant.EPOCH);
+    advanceOneSecond(alone);
+
+    masters.put(partition(0), node(1));
+
+    for (int s = 0; s < 700; s++) {
+      masterBalancer.recordStart(node(0), Instant.EPOCH);
+      assertThat(advanceOneSecond(alone)).isEmpty();
+    }
+    masterBalancer.recordStart(node(0), now);
+    for (int s = 0; s < 40; s++) {
+      advanceOneSecond(alone);
+    }
+    assertThat(masters).containsEntry(partition(0), node(0));
+  }
+
+  @Test
+  void aRestartedNodeGetsItsPartitionBackUnlessItKeepsRestarting() {
+    Map<NodeId, Long> alone = Map.of(node(1), 1L, node(2), 1L);
+    masters.put(partition(0), node(1));
+    masterBalancer.recordStart(node(0), Instant.EPOCH);
+    assertThat(masterAfter(40, alone)).as("the balance starts a cooldown").isEqualTo(node(0));
+
+    restartFirstNode(alone);
+    assertThat(masterAfter(40, alone)).isEqualTo(node(0));
+
+    restartFirstNode(alone);
+    assertThat(masterAfter(500, alone)).isEqualTo(node(1));
+    assertThat(masterAfter(140, alone)).isEqualTo(node(0));
+  }
+
+  private void restartFirstNode(Map<NodeId, Long> alone) {
+    masters.put(partition(0), node(1));
+    advanceOneSecond(alone);
+    masterBalancer.recordStart(node(0), now);
+  }
+
+  private NodeId masterAfter(int seconds, Map<NodeId, Long> alone) {
+    for (int s = 0; s < seconds; s++) {
+      advanceOneSecond(alone);
+    }
+    return Objects.requireNonNull(masters.get(partition(0)));
+  }
+
+  @Test
+  void remembersSetSizeAcrossMasters() {
+    OsdSet set = new OsdSet(3, PartitionRecord.first(NODES));
+    assertThat(masterBalancer.bytes(set)).isZero();
+    List<MemberStatus> members = List.of(new MemberStatus(node(0), true, 40));
+
+    masterBalancer.reported(
+        List.of(new PartitionStatus(OsdSet.log(3), node(0), 1, 1, members, 77)), now);
+
+    assertThat(masterBalancer.bytes(set)).isEqualTo(77);
+    assertThat(masterBalancer.currentReports(now))
+        .extracting(PartitionStatus::bytes)
+        .containsExactly(77L);
+
+    masterBalancer.reported(
+        List.of(new PartitionStatus(OsdSet.log(3), node(1), 2, 1, members)), now);
+    assertThat(masterBalancer.bytes(set)).as("the next master is still counting").isEqualTo(77);
+  }
+
+  @Test
+  void zeroIntervalDisablesBalancing() {
+    MasterBalancer off = new MasterBalancer(Duration.ZERO, now);
+    List<MemberStatus> members = NODES.stream().map(n -> new MemberStatus(n, true, 100)).toList();
+    for (int i = 0; i < 9; i++) {
+      off.reported(
+          List.of(new PartitionStatus(partition(i), node(0), 1, 1, members)), now.plusSeconds(100));
+    }
+
+    assertThat(off.handoversFor(node(0), Map.of(), online -> true, now.plusSeconds(100))).isEmpty();
+  }
+}

@@ -1,0 +1,299 @@
+package io.troupe.sharding.joining;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.joining.ClusterJoinPolicy.Action;
+import io.troupe.sharding.joining.Found.Resident;
+import io.troupe.testkit.SeededSimulationRunner;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+final class ClusterJoinPolicyTest {
+  private static final long SECOND = Duration.ofSeconds(1).toNanos();
+  private static final UUID OURS = new UUID(7, 7);
+  private static final NodeId SELF = node(1);
+
+  private static NodeId node(int number) {
+    return new NodeId(new UUID(0, number));
+  }
+
+  private static ClusterJoinPolicy policy(
+      List<String> seeds, List<String> peers, String... former) {
+    return new ClusterJoinPolicy(
+        new ClusterJoinPolicy.LocalNode(
+            SELF, "a:1", 100, Optional.of(OURS), seeds, peers, Set.of(former)),
+        new ClusterJoinPolicy.Timeouts(Duration.ofSeconds(5), Duration.ofSeconds(60)),
+        0);
+  }
+
+  /** Returns the next action. After an announcement it repeats the same probe results first. */
+  private static Action after(
+      ClusterJoinPolicy clusterJoinPolicy, long now, Map<String, Found> others) {
+    others.forEach(clusterJoinPolicy::onProbeResult);
+    Action action = clusterJoinPolicy.next(now);
+    if (action instanceof Action.Announce) {
+      assertThat(clusterJoinPolicy.stage()).isEqualTo(Stage.BEGINS);
+      assertThat(clusterJoinPolicy.next(now)).isInstanceOf(Action.KeepProbing.class);
+      others.forEach(clusterJoinPolicy::onProbeResult);
+      action = clusterJoinPolicy.next(now);
+    }
+    return action;
+  }
+
+  private static Found member(int number, UUID cluster, Resident... others) {
+    return new Found.Node(
+        node(number), number, Stage.JOINS, Optional.of(cluster), List.of(others), 1, "");
+  }
+
+  private static Found waiting(int number, Stage stage) {
+    return new Found.Node(node(number), number, stage, Optional.empty(), List.of(), 1, "");
+  }
+
+  private static Resident resident(int number, String address) {
+    return new Resident(node(number), address);
+  }
+
+  @Test
+  void bootstrapsImmediatelyWithoutPeers() {
+    assertThat(policy(List.of(), List.of()).next(0)).isEqualTo(new Action.Bootstrap());
+    assertThat(policy(List.of("a:1"), List.of()).next(0)).isEqualTo(new Action.Bootstrap());
+  }
+
+  /** A single node restarts on another port, because a foreign program has taken its old one. */
+  @Test
+  void ignoresForeignProcessAtFormerAddress() {
+    ClusterJoinPolicy a = policy(List.of(), List.of("a:2"), "a:2");
+    Map<String, Found> others = Map.of("a:2", new Found.NoReply());
+
+    assertThat(after(a, 0, others)).isInstanceOf(Action.KeepProbing.class); // it may be busy
+    assertThat(after(a, 2 * SECOND, others)).isInstanceOf(Action.KeepProbing.class);
+    assertThat(after(a, 4 * SECOND, others)).isEqualTo(new Action.Bootstrap());
+  }
+
+  /** The launcher allows half a minute, which is less than the rejoin timeout. */
+  @Test
+  void nodeThatRanAloneUsesShortTimeout() {
+    Map<String, Found> others =
+        Map.of("b:1", new Found.Unreachable(), "a:2", new Found.NotListening());
+    for (String own : List.of("a:1", "a:2")) { // where it ran last
+      ClusterJoinPolicy a = policy(List.of("a:1", "b:1"), List.of(own), own);
+
+      assertThat(after(a, 4 * SECOND, others)).isInstanceOf(Action.KeepProbing.class);
+      assertThat(after(a, 5 * SECOND, others)).isEqualTo(new Action.Bootstrap());
+    }
+  }
+
+  @Test
+  void joinsAMemberOfItsCluster() {
+    ClusterJoinPolicy a = policy(List.of(), List.of("b:1", "c:1"));
+    assertThat(a.next(0)).isInstanceOf(Action.KeepProbing.class);
+
+    a.onProbeResult("c:1", member(3, OURS, resident(3, "c:1")));
+
+    assertThat(a.next(0)).isEqualTo(new Action.Join(List.of("c:1")));
+  }
+
+  @Test
+  void doesNotJoinOtherClusterAtKnownAddress() {
+    ClusterJoinPolicy a = policy(List.of(), List.of("b:1"));
+    assertThat(after(a, 0, Map.of("b:1", member(2, new UUID(8, 8), resident(2, "b:1")))))
+        .isEqualTo(new Action.Bootstrap());
+
+    ClusterJoinPolicy seeded = policy(List.of("b:1"), List.of());
+    seeded.onProbeResult("b:1", member(2, new UUID(8, 8), resident(2, "b:1")));
+    assertThat(seeded.next(0))
+        .isInstanceOfSatisfying(
+            Action.Refuse.class, r -> assertThat(r.why()).contains("b:1 is a node of another"));
+  }
+
+  @Test
+  void refusesClusterWithNewerProtocol() {
+    ClusterJoinPolicy a = policy(List.of("b:1"), List.of());
+    a.onProbeResult(
+        "b:1",
+        new Found.Node(
+            node(2),
+            2,
+            Stage.JOINS,
+            Optional.of(OURS),
+            List.of(resident(2, "b:1")),
+            Protocol.NEWEST + 1,
+            ""));
+
+    assertThat(a.next(0))
+        .isInstanceOfSatisfying(
+            Action.Refuse.class, r -> assertThat(r.why()).contains("b:1 uses protocol"));
+  }
+
+  @Test
+  void refusesToBeASecondProcessOfANode() {
+    ClusterJoinPolicy direct = policy(List.of("b:1"), List.of());
+    direct.onProbeResult("b:1", member(1, OURS, resident(1, "b:1")));
+    assertThat(direct.next(0)).isInstanceOf(Action.Refuse.class);
+
+    ClusterJoinPolicy seeded = policy(List.of("b:1"), List.of());
+    seeded.onProbeResult("b:1", member(2, OURS, resident(2, "b:1"), resident(1, "x:9")));
+    assertThat(seeded.addresses()).contains("x:9");
+    assertThat(seeded.next(0)).isInstanceOf(Action.KeepProbing.class);
+    seeded.onProbeResult("x:9", new Found.NoReply());
+    assertThat(seeded.next(0)).isInstanceOf(Action.KeepProbing.class);
+    seeded.onProbeResult("x:9", member(1, OURS, resident(1, "x:9")));
+    assertThat(seeded.next(0))
+        .isInstanceOfSatisfying(Action.Refuse.class, r -> assertThat(r.why()).contains("x:9"));
+  }
+
+  @Test
+  void rejoinsImmediatelyAtNewAddress() {
+    for (Found gone :
+        List.of(new Found.NotListening(), new Found.Unreachable(), waiting(9, Stage.LOOKS))) {
+      ClusterJoinPolicy a = policy(List.of("b:1"), List.of());
+      a.onProbeResult("b:1", member(2, OURS, resident(2, "b:1"), resident(1, "x:9")));
+      a.onProbeResult("x:9", gone);
+
+      assertThat(a.next(0)).isEqualTo(new Action.Join(List.of("b:1")));
+    }
+  }
+
+  @Test
+  void recognizesOwnAlias() {
+    ClusterJoinPolicy a = policy(List.of("localhost:1", "b:1"), List.of());
+
+    a.onProbeResult(
+        "localhost:1", new Found.Node(SELF, 100, Stage.LOOKS, Optional.empty(), List.of(), 1, ""));
+
+    assertThat(a.addresses()).containsExactly("b:1");
+  }
+
+  @Test
+  void usesLongTimeoutIfPeerIsUnreachable() {
+    ClusterJoinPolicy a = policy(List.of("a:1", "b:1"), List.of("b:1", "c:1"));
+    Map<String, Found> found =
+        Map.of("b:1", new Found.NotListening(), "c:1", new Found.Unreachable());
+    assertThat(after(a, 59 * SECOND, found)).isInstanceOf(Action.KeepProbing.class);
+    assertThat(after(a, 60 * SECOND, found)).isEqualTo(new Action.Bootstrap());
+
+    ClusterJoinPolicy sure = policy(List.of("a:1", "b:1"), List.of("b:1", "c:1"));
+    found = Map.of("b:1", new Found.NotListening(), "c:1", new Found.NotListening());
+    assertThat(after(sure, SECOND, found)).isEqualTo(new Action.Bootstrap());
+  }
+
+  @Test
+  void doesNotWaitForFormerMember() {
+    ClusterJoinPolicy a = policy(List.of(), List.of("b:1"), "b:1");
+    assertThat(a.next(0)).isInstanceOf(Action.KeepProbing.class);
+
+    assertThat(after(a, 0, Map.of("b:1", new Found.Unreachable())))
+        .isEqualTo(new Action.Bootstrap());
+  }
+
+  @Test
+  void resumesDiscoveryIfContactStops() {
+    ClusterJoinPolicy a = policy(List.of("a:1", "b:1"), List.of("b:1"));
+    a.onProbeResult("b:1", member(2, OURS, resident(2, "b:1"), resident(3, "c:1")));
+    assertThat(a.next(100 * SECOND)).isInstanceOf(Action.Join.class);
+
+    // Another member exists but has not replied yet.
+    a.onProbeResult("b:1", new Found.NotListening());
+    a.onProbeResult("c:1", new Found.NoReply());
+    assertThat(a.next(101 * SECOND)).isInstanceOf(Action.KeepProbing.class);
+    a.onProbeResult("c:1", member(3, OURS, resident(3, "c:1")));
+    assertThat(a.next(102 * SECOND)).isEqualTo(new Action.Join(List.of("c:1")));
+  }
+
+  @Test
+  void onlyFirstSeedBootstraps() {
+    ClusterJoinPolicy a = policy(List.of("b:1", "a:1"), List.of());
+    a.onProbeResult("b:1", new Found.NotListening());
+
+    assertThat(a.next(1000 * SECOND))
+        .isEqualTo(new Action.KeepProbing("b:1 (no process listens there)"));
+  }
+
+  @Test
+  void lowestAddressBootstraps() {
+    ClusterJoinPolicy low = policy(List.of(), List.of("b:1"));
+    assertThat(after(low, 0, Map.of("b:1", waiting(2, Stage.MAY_BEGIN))))
+        .isEqualTo(new Action.Bootstrap());
+
+    ClusterJoinPolicy high = policy(List.of(), List.of("Z:1"));
+    high.onProbeResult("Z:1", waiting(2, Stage.MAY_BEGIN));
+    assertThat(high.next(100 * SECOND)).isInstanceOf(Action.KeepProbing.class);
+    low.onProbeResult("b:1", waiting(2, Stage.BEGINS));
+    assertThat(low.next(0)).isInstanceOf(Action.KeepProbing.class);
+  }
+
+  /** Probes interleave randomly, and each returns the peer's current stage. */
+  @Test
+  void twoNodesNeverBothBootstrap() {
+    SeededSimulationRunner.each(
+        2_000,
+        seed -> {
+          Random random = new Random(seed);
+          List<String> names = List.of("a:1", "b:1", "c:1");
+          Map<String, ClusterJoinPolicy> nodes = new TreeMap<>();
+          Set<String> members = new TreeSet<>();
+          for (int step = 0; step < 5_000 && members.size() < 3; step++) {
+            String name = names.get(random.nextInt(3));
+            if (members.contains(name)) {
+              continue;
+            }
+            ClusterJoinPolicy a = nodes.get(name);
+            if (a == null) { // the node starts now; its port was closed before
+              int number = names.indexOf(name) + 1;
+              List<String> others = names.stream().filter(n -> !n.equals(name)).toList();
+              nodes.put(
+                  name,
+                  new ClusterJoinPolicy(
+                      new ClusterJoinPolicy.LocalNode(
+                          node(number),
+                          name,
+                          number,
+                          Optional.of(OURS),
+                          List.of(),
+                          others,
+                          Set.of()),
+                      new ClusterJoinPolicy.Timeouts(Duration.ofHours(1), Duration.ofHours(1)),
+                      0));
+              continue;
+            }
+            if (random.nextInt(3) > 0) {
+              String other = names.get(random.nextInt(3));
+              if (!other.equals(name)) {
+                a.onProbeResult(other, answer(other, names.indexOf(other) + 1, nodes, members));
+              }
+              continue;
+            }
+            switch (a.next(step)) {
+              case Action.Bootstrap b -> {
+                assertThat(members).isEmpty();
+                members.add(name);
+              }
+              case Action.Join j -> members.add(name);
+              case Action.Refuse r -> throw new AssertionError(r.why());
+              case Action.KeepProbing l -> {}
+              case Action.Announce n -> {}
+            }
+          }
+          assertThat(members).hasSize(3);
+        });
+  }
+
+  private static Found answer(
+      String name, int number, Map<String, ClusterJoinPolicy> nodes, Set<String> members) {
+    if (members.contains(name)) {
+      return member(number, OURS, resident(number, name));
+    }
+    ClusterJoinPolicy a = nodes.get(name);
+    return a == null ? new Found.NotListening() : waiting(number, a.stage());
+  }
+}

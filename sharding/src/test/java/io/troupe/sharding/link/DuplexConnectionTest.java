@@ -1,0 +1,103 @@
+package io.troupe.sharding.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.troupe.actors.security.ByteStreamTransport;
+import io.troupe.testkit.Eventually;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
+
+@Isolated("it counts the open files of the process")
+@Timeout(60)
+class DuplexConnectionTest {
+  private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
+  private static final int MAX = 2 << 20;
+
+  private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
+  private final ServerSocketChannel server = ServerSocketChannel.open();
+
+  DuplexConnectionTest() throws IOException {
+    server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    server.close();
+    blocking.shutdown();
+  }
+
+  private DuplexConnection exchange(Runnable ended) throws IOException {
+    SocketChannel channel = SocketChannel.open(server.getLocalAddress());
+    return new DuplexConnection(
+        channel, ByteStreamTransport::plain, MAX, "test", message -> {}, ended, blocking);
+  }
+
+  /** The peer behaves like a hung process, or one whose packets are lost. */
+  @Test
+  void closesWhenPeerStopsReading() throws Exception {
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    DuplexConnection duplexConnection = exchange(() -> ended.complete(true));
+    try (SocketChannel silent = server.accept()) {
+      duplexConnection.start();
+      while (duplexConnection.send(LengthPrefixedFrameCodec.encode(new byte[1 << 20]))) {
+        assertThat(silent.isOpen()).isTrue();
+      }
+      Eventually.holds("the end", Duration.ofSeconds(20), ended::isDone);
+    }
+  }
+
+  @Test
+  void unstartedConnectionLeaksNoDescriptors() throws Exception {
+    assumeTrue(Files.isDirectory(DESCRIPTORS));
+    openAndClose(10);
+    long before = descriptors();
+    openAndClose(50);
+
+    assertThat(descriptors()).isLessThan(before + 50);
+  }
+
+  private void openAndClose(int times) throws IOException {
+    for (int i = 0; i < times; i++) {
+      exchange(() -> {}).close();
+      server.accept().close();
+    }
+  }
+
+  private static long descriptors() throws IOException {
+    try (Stream<Path> all = Files.list(DESCRIPTORS)) {
+      return all.count();
+    }
+  }
+
+  @Test
+  void closesConnectionIfLinkCreationFails() throws Exception {
+    try (TcpLinkListener listener =
+            TcpLinkListener.open(
+                "127.0.0.1",
+                5,
+                (channel, ended) -> {
+                  throw new IOException("no file descriptor is left");
+                });
+        SocketChannel client =
+            SocketChannel.open(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port()))) {
+      assertThat(client.read(ByteBuffer.allocate(1))).isEqualTo(-1);
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package io.troupe.sharding.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.security.TlsContext;
+import io.troupe.sharding.link.PeerLinkState.Choice;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class PeerLinkStateTest {
+  private static final long SECRET = 7;
+  // the clock overflows during the test
+  private static final long BEGIN = Long.MAX_VALUE - PeerLinkState.REPLY_TIMEOUT_NANOS;
+
+  private TcpLinkListener other;
+  private LinkWriter link;
+  private final PeerLinkState peerLinkState = new PeerLinkState(BEGIN);
+
+  @BeforeEach
+  void open() throws IOException {
+    other =
+        TcpLinkListener.open(
+            "127.0.0.1",
+            1,
+            (channel, ended) ->
+                new InboundPeerLink(channel, TlsContext.NONE, SECRET, 100, bytes -> {}, ended));
+    link =
+        LinkWriter.connect(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), other.port()),
+            TlsContext.NONE,
+            LengthPrefixedFrameCodec.encode(InboundPeerLink.greeting(SECRET)),
+            Runnable::run);
+  }
+
+  @AfterEach
+  void close() {
+    link.close();
+    other.close();
+  }
+
+  private Choice ask(long at) {
+    return peerLinkState.choose(true, at);
+  }
+
+  @Test
+  void requestsLinkPeriodically() {
+    assertThat(ask(BEGIN)).isEqualTo(Choice.ASK);
+    peerLinkState.onReply();
+    assertThat(ask(BEGIN + PeerLinkState.MIN_BACKOFF_NANOS - 1)).isEqualTo(Choice.OTHER);
+    peerLinkState.onReply();
+    assertThat(ask(BEGIN + PeerLinkState.MIN_BACKOFF_NANOS)).isEqualTo(Choice.ASK);
+    assertThat(peerLinkState.acceptInvitation()).isTrue();
+    assertThat(peerLinkState.acceptInvitation()).isFalse();
+    peerLinkState.opened(link);
+    assertThat(ask(BEGIN + PeerLinkState.MIN_BACKOFF_NANOS + 1)).isEqualTo(Choice.LINK);
+  }
+
+  /** Repeats an unanswered request every second. */
+  private List<Choice> sendUnanswered(int seconds) {
+    List<Choice> choices = new ArrayList<>();
+    for (int i = 0; i < seconds; i++) {
+      choices.add(ask(BEGIN + TimeUnit.SECONDS.toNanos(i)));
+    }
+    return choices;
+  }
+
+  @Test
+  void silentLinkIsResetInBothDirections() {
+    peerLinkState.opened(link);
+
+    assertThat(sendUnanswered(4))
+        .containsExactly(Choice.LINK, Choice.LINK, Choice.LINK, Choice.BEGIN_ANEW);
+
+    assertThat(peerLinkState.link()).isNull();
+    assertThat(link.send(LengthPrefixedFrameCodec.encode(new byte[1]))).isFalse();
+  }
+
+  @Test
+  void linkRequestsBackOff() {
+    assertThat(sendUnanswered(600).stream().filter(c -> c != Choice.OTHER)).hasSizeBetween(8, 16);
+  }
+
+  @Test
+  void keepsALinkHoweverLongItWasNotUsed() {
+    peerLinkState.opened(link);
+    assertThat(ask(BEGIN)).isEqualTo(Choice.LINK);
+    assertThat(ask(BEGIN + 100 * PeerLinkState.REPLY_TIMEOUT_NANOS)).isEqualTo(Choice.LINK);
+  }
+
+  @Test
+  void repliesDoNotStartTimeout() {
+    peerLinkState.opened(link);
+    for (int i = 0; i < 10; i++) {
+      assertThat(peerLinkState.choose(false, BEGIN + i * PeerLinkState.REPLY_TIMEOUT_NANOS / 2))
+          .isEqualTo(Choice.LINK);
+    }
+  }
+}

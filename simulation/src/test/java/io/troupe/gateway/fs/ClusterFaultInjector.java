@@ -1,0 +1,198 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.osd.replica.SimOsd;
+import io.troupe.simulation.SimEventLoop;
+import java.util.List;
+
+/**
+ * Injects the faults of a {@link ClusterSim}, alone and several at the same instant, and records in
+ * {@link ConsistencyModel} which data each may lose. Most follow closely on a call, when its data
+ * is unsynced.
+ */
+final class ClusterFaultInjector {
+  private static final int MAX_FAULTS = 8;
+
+  /** Longer than a delegation lease, and shorter than a session's timeout. */
+  private static final int MAX_OUTAGE_MILLIS = 6_000;
+
+  /** Longer than the timeouts of calls. Only servers have outages this long. */
+  private static final int LONG_OUTAGE_MILLIS = 90_000;
+
+  /** The kinds of fault. */
+  enum Kind {
+    KILL_MOUNT,
+    MOUNT_LOSES_POWER,
+    CUT_OFF_MOUNT,
+    /** The mount's process hangs, as under SIGSTOP or heavy swapping. */
+    PAUSE_MOUNT,
+    STALL_KERNEL,
+    KILL_OSD,
+    OSD_LOSES_POWER,
+    /** An orderly restart, idle replicas that stop, or the loss of a member of a set. */
+    DISTURB_OSD,
+    /** A disk fails once, is full, or hangs for a while. */
+    DISK_FAULT,
+    KILL_MRC,
+    MRC_LOSES_POWER
+  }
+
+  private final ClusterSim cluster;
+  private final SimEventLoop events;
+  private final ConsistencyModel consistencyModel;
+  private int count;
+  private boolean isStopped;
+  private boolean isRepaired;
+
+  ClusterFaultInjector(ClusterSim cluster) {
+    this.cluster = cluster;
+    this.events = cluster.events;
+    this.consistencyModel = cluster.consistencyModel;
+  }
+
+  int count() {
+    return count;
+  }
+
+  /** Called whenever a call has returned. */
+  void afterCall() {
+    if (events.oneIn(cluster.scenario.callsPerFault())) {
+      events.within(events.oneIn(3) ? 300 : 10, this::injectRandomFaults);
+    }
+  }
+
+  void stop() {
+    isStopped = true;
+    cluster.osds.forEach(ClusterFaultInjector::repair);
+  }
+
+  private void injectRandomFaults() {
+    List<Kind> kinds = cluster.scenario.faults();
+    if (isStopped || kinds.isEmpty() || count >= MAX_FAULTS) {
+      return;
+    }
+    count++;
+    do {
+      inject(events.oneOf(kinds));
+    } while (events.oneIn(2));
+    if (events.oneIn(4)) {
+      events.within(3_000, this::injectRandomFaults); // during the recovery
+    }
+  }
+
+  private void inject(Kind kind) {
+    SimMount mount = events.oneIn(2) ? cluster.mounts.getFirst() : events.oneOf(cluster.mounts);
+    int osd = events.random.nextInt(ClusterSimScenario.OSDS);
+    int outage = events.oneIn(3) ? MAX_OUTAGE_MILLIS : 500;
+    events.trace("FAULT", kind, mount, "OSD", osd);
+    switch (kind) {
+      case KILL_MOUNT -> kill(mount, outage);
+      case MOUNT_LOSES_POWER -> losePower(mount, outage);
+      case CUT_OFF_MOUNT -> {
+        consistencyModel.mountUnreachable();
+        mount.link.cutUntil(within(MAX_OUTAGE_MILLIS));
+      }
+      case PAUSE_MOUNT -> {
+        consistencyModel.mountUnreachable();
+        mount.pauseUntil(within(MAX_OUTAGE_MILLIS));
+      }
+      case DISK_FAULT -> failDisk(cluster.osds.get(osd), serverOutage(outage));
+      case STALL_KERNEL -> mount.stallKernelUntil(within(MAX_OUTAGE_MILLIS));
+      case KILL_OSD -> cluster.crashOsd(osd, SimOsd::kill, within(serverOutage(outage)));
+      case OSD_LOSES_POWER ->
+          cluster.crashOsd(osd, SimOsd::losePower, within(serverOutage(outage)));
+      case DISTURB_OSD -> disturb(cluster.osds.get(osd));
+      case KILL_MRC -> crashMrc(false, serverOutage(outage));
+      case MRC_LOSES_POWER -> crashMrc(true, serverOutage(outage));
+    }
+  }
+
+  private int serverOutage(int usualMillis) {
+    if (!events.oneIn(25)) {
+      return usualMillis;
+    }
+    consistencyModel.writesMayFail();
+    return LONG_OUTAGE_MILLIS;
+  }
+
+  private long within(int millis) {
+    return events.nanos() + events.random.nextLong(millis * 1_000_000L);
+  }
+
+  private void kill(SimMount mount, int outage) {
+    if (mount.kind == SimMount.Kind.CLOSE_TO_OPEN) {
+      losePower(mount, outage); // a Java client has no successor
+    } else if (cluster.workload.isMounted(mount)) {
+      boolean isOnlyFault =
+          cluster.scenario.isNetworkReliable() && cluster.scenario.faults().size() == 1;
+      consistencyModel.processDied(mount, !isOnlyFault);
+      mount.kill(outage);
+    }
+  }
+
+  private void losePower(SimMount mount, int outage) {
+    consistencyModel.machineDied(mount);
+    cluster.workload.machineDied(mount);
+    mount.losePower(outage, () -> cluster.workload.start(mount));
+  }
+
+  private void disturb(SimOsd osd) {
+    if (osd.set().isPresent() && events.oneIn(2)) {
+      osd.set().orElseThrow().injectMemberFault();
+    } else if (events.oneIn(2)) {
+      osd.restart();
+    } else {
+      osd.passivateAll();
+    }
+  }
+
+  private void failDisk(SimOsd osd, int outage) {
+    consistencyModel.writesMayFail();
+    switch (events.random.nextInt(3)) {
+      case 0 -> osd.failSoon();
+      case 1 -> osd.fill();
+      default -> osd.setHung(true);
+    }
+    events.within(outage, () -> repair(osd));
+  }
+
+  private static void repair(SimOsd osd) {
+    osd.heal();
+    osd.setHung(false);
+  }
+
+  /** Whether the faults so far explain that a call has failed with this error. */
+  boolean explain(Errno errno) {
+    boolean mayBeFull = cluster.scenario.faults().contains(Kind.DISK_FAULT);
+    return count > 0 && !isRepaired && (errno == Errno.EIO || (errno == Errno.ENOSPC && mayBeFull));
+  }
+
+  private void crashMrc(boolean losesPower, int outage) {
+    if (!losesPower) {
+      cluster.mrc.kill();
+    } else if (cluster.mrc.losePower()
+        && cluster.scenario.durability() == MetadataDurability.INTERVAL) {
+      consistencyModel.metadataRolledBack();
+    }
+    events.within(
+        outage,
+        () -> {
+          if (!cluster.mrc.isRunning()) {
+            events.trace("MRC starts");
+            cluster.mrc.start();
+          }
+        });
+  }
+
+  /** All machines lose power at the same instant. After their restart no call may fail. */
+  void blackout() {
+    isRepaired = true;
+    events.trace("FAULT blackout");
+    cluster.mounts.forEach(mount -> losePower(mount, 1));
+    for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
+      cluster.crashOsd(osd, SimOsd::losePower, events.nanos());
+    }
+    crashMrc(true, 1);
+  }
+}

@@ -1,0 +1,49 @@
+package io.troupe.gateway.fs;
+
+import static org.assertj.core.api.Assertions.fail;
+
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.simulation.SimEventLoop;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Checks that a client sends the name and size of a new file only after an OSD has acknowledged
+ * data of it. Programs could see a violation only after a fault that releases the product from its
+ * other promises, so this watches the messages before the first fault.
+ */
+final class DataBeforeMetadataCheck {
+  private final Set<Long> acknowledged = new HashSet<>();
+
+  private final SimEventLoop events;
+
+  DataBeforeMetadataCheck(SimEventLoop events) {
+    this.events = events;
+  }
+
+  void acknowledged(long inode) {
+    acknowledged.add(inode);
+  }
+
+  void sends(VolumeCommand command) {
+    if (command instanceof VolumeCommand.Once(Attempt attempt, VolumeCommand.Repeatable asked)
+        && asked instanceof VolumeCommand.HandOver batch) {
+      Set<Long> created = new HashSet<>();
+      for (Deferred change : batch.changes()) {
+        if (change instanceof Deferred.Make made) {
+          created.add(made.inode());
+        } else if (change instanceof Deferred.ReportSize report
+            && report.sizeBytes() > 0
+            && report.truncateEpoch() == 0
+            && created.contains(report.inode())
+            && !acknowledged.contains(report.inode())) {
+          // In an event of its own, because the caller's future would swallow the failure.
+          events.after(Duration.ZERO, () -> fail("no OSD has the data of " + report));
+        }
+      }
+    }
+  }
+}

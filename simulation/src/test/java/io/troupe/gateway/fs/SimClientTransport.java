@@ -1,0 +1,261 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.stream.ObjectBatch;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.TransferResult;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.BatchingIo;
+import io.troupe.gateway.io.ObjectIo;
+import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.ports.StubClusterRpcClient;
+import io.troupe.mrc.volume.SimActorRefs;
+import io.troupe.mrc.volume.SimMrc;
+import io.troupe.simulation.SimEventLoop;
+import io.troupe.simulation.SimNetworkLink;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * The network and the timer of one client process of a {@link ClusterSim}. After the death of the
+ * process nothing calls it back, but the messages that it has sent may still arrive.
+ */
+final class SimClientTransport extends StubClusterRpcClient implements ObjectIo, Timer {
+  /** As {@code troupe.gateway.metadata-attempt}. */
+  private static final Duration VOLUME_TIMEOUT = Duration.ofSeconds(1);
+
+  /** As {@code troupe.gateway.request-timeout}. */
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+
+  /** After this silence an object stream counts as broken, and its requests are abandoned. */
+  private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(2);
+
+  private final ClusterSim cluster;
+  private final SimEventLoop events;
+  private final SimNetworkLink link;
+  private final DataBeforeMetadataCheck nameOrder;
+
+  /** Runs when the process asks the MRC to end a delegation lease. */
+  Runnable beforeEndTerm = () -> {};
+
+  long throwsUntilNanos;
+
+  private boolean isAlive = true;
+  private boolean isConnected = true;
+  private long pausedUntilNanos;
+
+  SimClientTransport(ClusterSim cluster, SimNetworkLink link) {
+    this.cluster = cluster;
+    this.events = cluster.events;
+    this.link = link;
+    this.nameOrder = new DataBeforeMetadataCheck(events);
+  }
+
+  boolean isAlive() {
+    return isAlive;
+  }
+
+  void die() {
+    isAlive = false;
+  }
+
+  /** The servers have closed the connections of the dead process: none of its messages arrives. */
+  void disconnect() {
+    isConnected = false;
+  }
+
+  @Override
+  public long nanos() {
+    return events.nanos();
+  }
+
+  @Override
+  public void after(Duration delay, Runnable action) {
+    events.after(delay, () -> run(action));
+  }
+
+  /** Runs an action within microseconds, as another thread of the process would. */
+  void soon(Runnable action) {
+    after(Duration.ofNanos(events.random.nextInt(50_000)), action);
+  }
+
+  void pauseUntil(long nanos) {
+    pausedUntilNanos = nanos;
+  }
+
+  /** Runs an action now, or after the pause of the process, or never if the process is dead. */
+  void run(Runnable action) {
+    if (isAlive && nanos() < pausedUntilNanos) {
+      after(Duration.ofNanos(pausedUntilNanos - nanos() + events.random.nextInt(50_000)), action);
+    } else if (isAlive) {
+      action.run();
+    }
+  }
+
+  /** Carries a message from a server to this process. */
+  void receive(Runnable arrives) {
+    link.send(() -> run(arrives));
+  }
+
+  private void send(boolean mayDuplicate, Runnable arrives) {
+    link.send(
+        mayDuplicate,
+        () -> {
+          if (isConnected) {
+            arrives.run();
+          }
+        });
+  }
+
+  private <T> CompletableFuture<Result<T>> answerWithin(Duration limit, Errno otherwise) {
+    CompletableFuture<Result<T>> answer = new CompletableFuture<>();
+    after(limit, () -> answer.complete(Result.failed(otherwise, "no answer")));
+    return answer;
+  }
+
+  private <T> ActorRef<Result<T>> replyTo(CompletableFuture<Result<T>> answer) {
+    return SimActorRefs.to(
+        result -> {
+          events.trace("    reply", result);
+          receive(() -> answer.complete(result));
+        });
+  }
+
+  @Override
+  public DirectoryView view() {
+    return cluster.view;
+  }
+
+  @Override
+  public <T> CompletionStage<Result<T>> askVolume(
+      PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
+    if (nanos() < throwsUntilNanos) {
+      throw new IllegalStateException("the request cannot be serialized");
+    }
+    CompletableFuture<Result<T>> answer = answerWithin(VOLUME_TIMEOUT, Errno.EAGAIN);
+    VolumeCommand.Asked made = (VolumeCommand.Asked) command.apply(replyTo(answer));
+    VolumeCommand.Asked asked =
+        cluster.scenario.limitsDelegations() ? SimMrc.withMinimalDelegationLimit(made) : made;
+    if (cluster.clusterFaultInjector.count() == 0) {
+      nameOrder.sends(asked);
+    }
+    if (asked instanceof VolumeCommand.EndTerm) {
+      beforeEndTerm.run();
+    }
+    // A connection duplicates nothing, and changes rely on that: a failure is not remembered.
+    send(
+        !(asked instanceof VolumeCommand.Once),
+        () -> {
+          events.trace("    MRC", asked);
+          cluster.mrc.ask(asked);
+        });
+    return answer;
+  }
+
+  @Override
+  public <T> CompletionStage<Result<T>> askFile(
+      FileId file, Function<ActorRef<Result<T>>, FileCommand> command) {
+    CompletableFuture<Result<T>> answer = answerWithin(REQUEST_TIMEOUT, Errno.EAGAIN);
+    FileCommand asked = command.apply(replyTo(answer));
+    send(
+        false,
+        () -> {
+          events.trace("    MRC", file.inode(), asked);
+          cluster.mrc.askFile(file, asked);
+        });
+    return answer;
+  }
+
+  @Override
+  public <T> CompletionStage<Result<T>> askReplica(
+      OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command) {
+    return askReplica(osd, file, command, REQUEST_TIMEOUT);
+  }
+
+  @Override
+  public <T> CompletionStage<Result<T>> askReplica(
+      OsdId osd,
+      FileId file,
+      Function<ActorRef<Result<T>>, ReplicaCommand> command,
+      Duration limit) {
+    CompletableFuture<Result<T>> answer = answerWithin(limit, Errno.ETIMEDOUT);
+    ReplicaCommand asked = command.apply(replyTo(answer));
+    send(true, () -> cluster.deliver(osd, file, asked));
+    return answer;
+  }
+
+  @Override
+  public boolean isAlive(OsdId osd) {
+    return !link.isCut() && cluster.runningOsd(osd).isPresent();
+  }
+
+  /** An OSD starts no request that its client has abandoned, as in the real streams. */
+  @Override
+  public CompletionStage<Result<TransferResult>> transfer(
+      OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
+    Duration limit = timeout.compareTo(STREAM_TIMEOUT) < 0 ? timeout : STREAM_TIMEOUT;
+    CompletableFuture<Result<TransferResult>> answer = answerWithin(limit, Errno.ETIMEDOUT);
+    CompletableFuture<Result<TransferResult>> atOsd = new CompletableFuture<>();
+    var unused = atOsd.thenAccept(replyTo(answer)::tell);
+    events.after(limit, () -> atOsd.cancel(false));
+    MemorySegment sent =
+        switch (request.kind()) {
+          case READ -> MemorySegment.NULL;
+          case WRITE, PUNCH, SHOW -> memory;
+          case BATCH -> ObjectBatch.payloadOf(memory);
+        };
+    MemorySegment payload = MemorySegment.ofArray(sent.toArray(ValueLayout.JAVA_BYTE));
+    send(
+        false,
+        () -> {
+          events.trace("    OSD", osd, request);
+          cluster
+              .runningOsd(osd)
+              .ifPresent(
+                  o ->
+                      o.transfer(
+                          request, payload, new SimTransferResponder(request, memory, atOsd)));
+        });
+    return answer;
+  }
+
+  /**
+   * Returns the client's OSD transport, which forms batches and reports each acknowledged write.
+   */
+  ObjectIo batchingIo() {
+    ObjectIo batching = new BatchingIo(this, () -> true, this);
+    return new ObjectIo() {
+      @Override
+      public CompletionStage<Result<TransferResult>> transfer(
+          OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
+        return batching
+            .transfer(osd, request, memory, timeout)
+            .thenApply(
+                result -> {
+                  if (request.kind() != ObjectRequest.Kind.READ
+                      && result instanceof Result.Ok<TransferResult>) {
+                    nameOrder.acknowledged(request.file().inode());
+                  }
+                  return result;
+                });
+      }
+
+      @Override
+      public boolean isAlive(OsdId osd) {
+        return batching.isAlive(osd);
+      }
+    };
+  }
+}

@@ -1,0 +1,116 @@
+package io.troupe.osd.store;
+
+import io.troupe.actors.id.FileId;
+import java.io.IOException;
+import java.time.Duration;
+
+/**
+ * The storage of a simulated OSD: its own disk, or a {@link SimReplicaSet}. The simulator runs the
+ * store's background tasks step by step.
+ */
+public interface SimOsdStorage {
+  FileDataHandle open(FileId file) throws ObjectStoreException;
+
+  /** Whether commits wait for {@link #commit}. */
+  void hold(boolean commits);
+
+  /** Completes the next commit. Returns false if there is none. */
+  boolean commit();
+
+  /** Runs the next sync task. Returns false if there is none. */
+  boolean runSync();
+
+  /** Runs the next background task. Returns false if there is none. */
+  boolean runBackground();
+
+  /** Whether the serving node has failed, in which case {@link #losePower} must follow. */
+  boolean isDead();
+
+  /** Reopens the store after the serving node has lost power. */
+  void losePower() throws IOException;
+
+  /** Reopens the store after the serving process has crashed. */
+  void kill() throws IOException;
+
+  /** Reopens the store after a clean shutdown. All files must have been released. */
+  void stop() throws IOException;
+
+  void advanceTime(Duration time);
+
+  /** A write or force fails soon. */
+  void failSoon(boolean noSpace);
+
+  /** Makes the disk full for data writes. */
+  void fill();
+
+  /** Restores free space and cancels all injected faults. */
+  void heal();
+
+  /** The storage of a single OSD. */
+  record Unreplicated(SimObjectStore store) implements SimOsdStorage {
+    @Override
+    public FileDataHandle open(FileId file) throws ObjectStoreException {
+      return store.open(file);
+    }
+
+    @Override
+    public void hold(boolean commits) {
+      store.hold(commits);
+    }
+
+    @Override
+    public boolean commit() {
+      return store.commit();
+    }
+
+    @Override
+    public boolean runSync() {
+      return store.runSync();
+    }
+
+    @Override
+    public boolean runBackground() {
+      return store.runBackground();
+    }
+
+    @Override
+    public boolean isDead() {
+      return store.isDead();
+    }
+
+    @Override
+    public void losePower() throws IOException {
+      store.losePower();
+    }
+
+    @Override
+    public void kill() throws IOException {
+      store.kill();
+    }
+
+    @Override
+    public void stop() throws IOException {
+      store.stop();
+    }
+
+    @Override
+    public void advanceTime(Duration time) {
+      store.advanceTime(time);
+    }
+
+    @Override
+    public void failSoon(boolean noSpace) {
+      store.failSoon(noSpace);
+    }
+
+    @Override
+    public void fill() {
+      store.fill();
+    }
+
+    @Override
+    public void heal() {
+      store.heal();
+    }
+  }
+}
