@@ -313,10 +313,9 @@ class FuseMountTest {
   @Test
   void servesOtherFilesWhileMoreReadsThanSlotsAreStalled() throws Exception {
     int stalled = 100;
-    String data = "x".repeat(300_000); // tiny files do not fill the kernel's background slots
     try (FuseMount mount = FuseMount.mount(fs, directory, settings(""))) {
       for (int i = 0; i < stalled; i++) {
-        Files.writeString(mount.directory().resolve("f" + i), data + i);
+        Files.writeString(mount.directory().resolve("f" + i), "data" + i);
       }
       Files.writeString(mount.directory().resolve("healthy"), "other");
     }
@@ -326,7 +325,7 @@ class FuseMountTest {
         new FileSystemInterceptor(
             fs,
             (m, a) ->
-                m.equals("read") && (long) a[1] == 0 && reads.incrementAndGet() <= stalled
+                m.equals("read") && reads.incrementAndGet() <= stalled
                     ? Optional.of(
                         osdReturns.thenCompose(
                             none -> fs.read((long) a[0], (long) a[1], (MemorySegment) a[2])))
@@ -336,8 +335,9 @@ class FuseMountTest {
       List<Future<String>> readers = new ArrayList<>();
       try {
         for (int i = 0; i < stalled; i++) {
-          Path file = mount.directory().resolve("f" + i);
-          readers.add(executor.submit(() -> Files.readString(file)));
+          // Direct reads also take the kernel's background slots.
+          String read = "dd iflag=direct bs=4096 count=1 status=none if=f" + i;
+          readers.add(executor.submit(() -> Shell.run(mount.directory(), read)));
         }
         Eventually.holds("all reads arrive", Duration.ofSeconds(20), () -> reads.get() == stalled);
 
@@ -349,7 +349,7 @@ class FuseMountTest {
         osdReturns.complete(null);
       }
       for (int i = 0; i < stalled; i++) {
-        assertThat(readers.get(i).get()).isEqualTo(data + i);
+        assertThat(readers.get(i).get()).isEqualTo("data" + i);
       }
     }
   }

@@ -19,7 +19,7 @@ final class Init implements FuseOperation {
   /** Linux 5.4; everything before it lacks layouts that we rely on. */
   private static final int OLDEST_MINOR = 31;
 
-  // Asynchronous requests (read-ahead, direct I/O). At this limit the kernel holds back the reads
+  // Asynchronous requests (read-ahead, direct I/O). At this limit the kernel holds back those
   // of all files, so it has to exceed what waits for an offline OSD. It is half of the request
   // pool's reserve, which leaves buffers for other operations.
   private static final int MAX_BACKGROUND = Math.max(64, FuseRequestPool.RESERVE / 2);
