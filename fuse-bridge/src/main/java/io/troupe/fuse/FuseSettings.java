@@ -99,11 +99,16 @@ public record FuseSettings(
    * @throws IllegalArgumentException if a value is out of range
    */
   public static FuseSettings parse(Config fuse, String volume) {
+    return parse(fuse, volume, Runtime.getRuntime().availableProcessors());
+  }
+
+  static FuseSettings parse(Config fuse, String volume, int cores) {
     int threads = fuse.getInt("threads");
+    int requests = fuse.getInt("requests");
     return new FuseSettings(
         volume,
-        threads == 0 ? Math.max(2, Runtime.getRuntime().availableProcessors()) : threads,
-        fuse.getInt("requests"),
+        threads == 0 ? Math.clamp(Math.min(cores, requests / 2), 2, MAX_THREADS) : threads,
+        requests,
         fuse.getDuration("entry-timeout"),
         fuse.getDuration("attribute-timeout"),
         fuse.getDuration("negative-timeout"),

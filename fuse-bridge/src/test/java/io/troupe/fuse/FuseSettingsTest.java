@@ -52,4 +52,12 @@ class FuseSettingsTest {
     assertThatThrownBy(() -> MemoryMountLauncher.settings("", ""))
         .isInstanceOf(IllegalArgumentException.class);
   }
+
+  @ParameterizedTest
+  @ValueSource(ints = {64, 384})
+  void theDefaultsLeaveRequestBuffersFreeOnALargeMachine(int cores) {
+    FuseSettings s = FuseSettings.parse(MemoryMountLauncher.config(""), "v", cores);
+
+    assertThat(s.threads()).isEqualTo(s.requests() / 2);
+  }
 }

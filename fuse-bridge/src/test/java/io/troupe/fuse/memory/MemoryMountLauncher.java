@@ -40,17 +40,19 @@ public final class MemoryMountLauncher {
 
   /** The documented defaults with some keys of {@code troupe.fuse} replaced. */
   public static FuseSettings settings(String volume, String overrides) {
+    return FuseSettings.parse(config(overrides), volume);
+  }
+
+  static Config config(String overrides) {
     Path defaults =
         Files.exists(Path.of("../application.conf"))
             ? Path.of("../application.conf")
             : Path.of("application.conf");
-    Config fuse =
-        ConfigFactory.parseString(overrides)
-            .withFallback(
-                ConfigFactory.parseFile(defaults.toFile())
-                    .withFallback(ConfigFactory.defaultReference())
-                    .resolve()
-                    .getConfig("troupe.fuse"));
-    return FuseSettings.parse(fuse, volume);
+    return ConfigFactory.parseString(overrides)
+        .withFallback(
+            ConfigFactory.parseFile(defaults.toFile())
+                .withFallback(ConfigFactory.defaultReference())
+                .resolve()
+                .getConfig("troupe.fuse"));
   }
 }
