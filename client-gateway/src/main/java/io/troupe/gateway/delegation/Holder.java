@@ -86,7 +86,7 @@ public final class Holder implements Delegations {
     Arrays.fill(sharedUntil, context.timer().nanos());
   }
 
-  /** See {@link Attempt#holder}. */
+  /** See {@link io.troupe.actors.volume.Attempt#holder}. */
   public long id() {
     return context.id();
   }

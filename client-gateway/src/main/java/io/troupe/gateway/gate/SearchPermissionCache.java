@@ -20,7 +20,7 @@ final class SearchPermissionCache {
    * The cache key.
    *
    * @param keyId the id of the client's key
-   * @param identity see {@link Identity#name}
+   * @param identity see {@link io.troupe.actors.access.UserIdentity#name}
    */
   record Key(String keyId, String identity, FileId directory) {}
 

@@ -20,7 +20,10 @@ final class DelegationHolder {
   /** The delegated cache keys, least recently used first. The value is true if exclusive. */
   final Map<Long, Boolean> cacheKeys = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** The number of delegated names per directory, keyed by {@link DelegationKeys#firstBeside}. */
+  /**
+   * The number of delegated names per directory, keyed by {@link
+   * io.troupe.actors.delegation.DelegationKeys#prefixOf}.
+   */
   final Map<Long, Integer> nameCounts = new HashMap<>();
 
   /** The pending recalls, oldest first. */

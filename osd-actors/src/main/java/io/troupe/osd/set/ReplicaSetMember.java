@@ -36,7 +36,7 @@ public final class ReplicaSetMember {
    * Bounds of a member.
    *
    * @param reserveBytes see {@link FreeSpaceGuard}
-   * @param objectsPerStep see {@link ObjectStore.Sizes}
+   * @param objectsPerStep see {@link io.troupe.osd.store.ObjectStore.Sizes}
    * @param recentObjects changed objects that are remembered; beyond them the index is scanned
    */
   public record Limits(long reserveBytes, int objectsPerStep, int recentObjects) {}

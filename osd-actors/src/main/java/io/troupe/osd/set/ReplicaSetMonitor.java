@@ -246,7 +246,7 @@ public final class ReplicaSetMonitor implements ReplicaSetMember.Leadership {
     return fault.filter(reason -> hasSuccessor);
   }
 
-  /** See {@link SegmentDisk#checkCopies}. */
+  /** See {@link io.troupe.osd.store.SegmentDisk#checkCopies}. */
   CheckedCopy check(FileId file, long from, long below, int objects, int lost) {
     CheckedCopy all = CheckedCopy.NONE;
     for (ReplicaSetClient.Member m : replicaSetClient.members()) {

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Derives from an object index which blocks a copy should hold. It needs no open store, so
- * followers use it too. Reads fail with {@link StoreException}. Thread-safe.
+ * followers use it too. Reads fail with {@link io.troupe.lsm.StoreException}. Thread-safe.
  */
 public final class ReferencedBlockIndex {
   /** The name of the index that holds the block maps. */

@@ -8,7 +8,7 @@ import io.troupe.lsm.Store;
  *
  * <pre>
  *   index       key               value
- *   state       persistence id    the state, see StateFormat
+ *   state       persistence id    the state, see DurableStateFormat
  *   state.log   ordinal           slice (u16), persistence id: of its newest change only
  *   state.tags  tag, ordinal      persistence id, likewise
  * </pre>
