@@ -115,7 +115,8 @@ final class ReleasedDataTest {
         "protocol-1/killed",
         "protocol-6/killed",
         "5c46062e/one",
-        "5c46062e/killed"
+        "5c46062e/killed",
+        "protocol-18/killed"
       })
   void singleNodeServesAllData(String archive) throws Exception {
     unpack(archive, dir);
@@ -190,7 +191,8 @@ final class ReleasedDataTest {
         "protocol-1/three",
         "protocol-6/three",
         "protocol-11/three",
-        "5c46062e/three"
+        "5c46062e/three",
+        "protocol-18/three"
       })
   @LongTest
   void threeNodesServeAllData(String archive) throws Exception {
