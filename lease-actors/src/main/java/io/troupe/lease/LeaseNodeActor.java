@@ -68,6 +68,9 @@ public final class LeaseNodeActor {
     }
   }
 
+  /** See {@link LeaseStateMachine#onProcessExited}. */
+  public record ProcessExited(long incarnation) implements LeaseNodeCommand {}
+
   record HandOver(CellId cell, Optional<NodeId> successor) implements LeaseNodeCommand {}
 
   record Close(CellId cell, long view, ActorRef<LeaseReply> replyTo) implements LeaseNodeCommand {}
@@ -174,6 +177,7 @@ public final class LeaseNodeActor {
         .onMessage(Hold.class, m -> runStep(() -> hold(m)))
         .onMessage(Confirm.class, m -> runStep(() -> confirm(m)))
         .onMessage(Release.class, m -> runStep(() -> release(m)))
+        .onMessage(ProcessExited.class, m -> runStep(() -> onProcessExited(m)))
         .onMessage(HandOver.class, m -> runStep(() -> handOver(m)))
         .onMessage(Close.class, m -> runStep(() -> close(m)))
         .onMessage(HandOverAll.class, m -> runStep(() -> handOverAll(m)))
@@ -277,6 +281,12 @@ public final class LeaseNodeActor {
         completeShutdown();
       }
     }
+  }
+
+  private void onProcessExited(ProcessExited m) {
+    leases
+        .onProcessExited(m.incarnation(), now())
+        .ifPresent(node -> context.getLog().warn("node={} event=crash-notice", node));
   }
 
   private void handOver(HandOver m) {

@@ -26,6 +26,7 @@ import io.troupe.lease.LeaseNodeActor;
 import io.troupe.lease.LeaseSettings;
 import io.troupe.sharding.group.GroupIds;
 import io.troupe.sharding.group.Masters;
+import io.troupe.sharding.link.CrashNotice;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -187,6 +188,9 @@ public final class Entities {
     AtomicBoolean first = new AtomicBoolean(true);
     Supplier<Instant> began =
         () -> first.getAndSet(false) ? Instant.ofEpochMilli(system.startTime()) : clock.instant();
+    // A restarted actor needs a new incarnation, for which there is no notice.
+    CrashNotice notice = CrashNotice.random();
+    AtomicLong incarnation = new AtomicLong(notice.incarnation());
     ActorRef<LeaseNodeCommand> node =
         system.systemActorOf(
             Behaviors.supervise(
@@ -196,11 +200,12 @@ public final class Entities {
                         new LeaseMessageRouter(system, self, entities),
                         clock,
                         began,
-                        () -> ThreadLocalRandom.current().nextLong()))
+                        () -> incarnation.getAndSet(ThreadLocalRandom.current().nextLong())))
                 .onFailure(SupervisorStrategy.restart()),
             LeaseNodeActor.NAME,
             Props.empty());
     entities.leaseNode = Optional.of(node);
+    CrashNotifierActor.start(system, notice, node);
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeServiceUnbind(),

@@ -108,7 +108,7 @@ final class LeaseAcceptor {
 
   private Optional<LeaseMessage> vote(Ballot ballot, Lease lease, long now) {
     Lease before = vote;
-    if (before != null && before.isSameAs(lease) && before.isReleased()) {
+    if (isReleased(lease)) {
       // A late message: the holder has already released this lease.
       return Optional.empty();
     }
@@ -139,18 +139,21 @@ final class LeaseAcceptor {
     return !alone && began < muteUntil;
   }
 
+  /** Whether this participant has voted for the lease, and knows that it has been released. */
+  boolean isReleased(Lease lease) {
+    return vote != null && vote.isSameAs(lease) && vote.isReleased();
+  }
+
   void learn(Lease lease, long now) {
     raiseEpoch(lease.epoch());
     if (!expiry.isPlausible(lease, now)) {
       return;
     }
-    Lease voted = vote;
-    boolean over = voted != null && voted.isSameAs(lease) && voted.isReleased();
     boolean older =
         chosen != null
             && (chosen.epoch().compareTo(lease.epoch()) > 0
                 || (chosen.isSameAs(lease) && chosen.until() >= lease.until()));
-    if (!over && !older) {
+    if (!isReleased(lease) && !older) {
       chosen = lease;
     }
   }
@@ -166,6 +169,16 @@ final class LeaseAcceptor {
       chosen = null;
     }
     raiseEpoch(ended);
+  }
+
+  /** The unreleased lease that this participant voted for, if that incarnation is its holder. */
+  Optional<Lease> voteFor(long incarnation) {
+    return Optional.ofNullable(vote)
+        .filter(lease -> !lease.isReleased() && votedIn.incarnation() == incarnation)
+        .filter(
+            lease ->
+                lease.holder().equals(votedIn.node())
+                    || !rules.isEnabled(Rule.EXIT_ENDS_ONLY_OWN_LEASES));
   }
 
   private void raiseEpoch(Epoch seen) {

@@ -424,7 +424,8 @@ final class LeaseProposer {
         if (r.phase() == LeaseRound.Phase.PREPARE && m.ballot().equals(r.ballot)) {
           acceptor.learn(m.lease(), now);
           round = null;
-          if (expiry.isPlausible(m.lease(), now)) {
+          // The sender may not have learned of the release yet.
+          if (expiry.isPlausible(m.lease(), now) && !acceptor.isReleased(m.lease())) {
             heldBy(m.lease(), now);
           } else {
             failed(now);

@@ -30,6 +30,8 @@ final class LeaseSafetyRules {
     VIEW,
     /** The holder stops acting before it announces the release. */
     STOP_BEFORE_GIVING_BACK,
+    /** The exit of a process does not end another holder's lease that it has only adopted. */
+    EXIT_ENDS_ONLY_OWN_LEASES,
     /** A cell is evicted only when its promises and votes no longer matter. */
     FORGET_LATE,
     /** State from a clock that was far ahead is dropped when the clock is corrected. */

@@ -257,6 +257,30 @@ public final class LeaseStateMachine {
     }
   }
 
+  /**
+   * Releases the leases that an incarnation has won, on its behalf. The caller must have proof that
+   * its process has exited.
+   *
+   * @return its node, if this participant has voted for one of those leases
+   */
+  public Optional<NodeId> onProcessExited(long exited, long at) {
+    advanceTo(at);
+    Optional<NodeId> node = Optional.empty();
+    for (LeaseCell cell : cells.values()) {
+      Lease lease = cell.acceptor.voteFor(exited).orElse(null);
+      if (lease != null) {
+        node = Optional.of(lease.holder());
+        receive(
+            cell,
+            lease.holder(),
+            new LeaseMessage.GivenBack(
+                cell.id, cell.acceptor.view(), lease.epoch(), Optional.empty()));
+        schedule(cell);
+      }
+    }
+    return node;
+  }
+
   /** Advances time and runs the timers that are due. */
   public void tick(long at) {
     advanceTo(at);

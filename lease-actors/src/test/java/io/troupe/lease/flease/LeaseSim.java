@@ -59,6 +59,7 @@ final class LeaseSim {
     final int index;
     @Nullable LeaseStateMachine core;
     int incarnation;
+    long ballotIncarnation;
     long offset;
 
     /** Clock error beyond the drift bound. */
@@ -93,10 +94,11 @@ final class LeaseSim {
 
     void start() {
       incarnation++;
+      ballotIncarnation = random.nextLong();
       core =
           new LeaseStateMachine(
               id,
-              random.nextLong(),
+              ballotIncarnation,
               TIMING,
               LIMITS,
               rules,
@@ -432,12 +434,27 @@ final class LeaseSim {
       return;
     }
     n.core = null;
+    if (chance(50)) {
+      nodes.forEach(to -> sendCrashNotice(n.ballotIncarnation, to));
+    }
     long downtime = chance(50) ? 1_000 : random.nextLong(2 * TIMING.maxLease());
     schedule(
         downtime,
         () -> {
           if (!n.up()) {
             n.start();
+          }
+        });
+  }
+
+  /** The notice may be lost, or arrive after the node has restarted and won the lease again. */
+  private void sendCrashNotice(long exited, Node to) {
+    schedule(
+        random.nextLong(chance(80) ? delay : 3 * TIMING.maxLease()),
+        () -> {
+          if (to.up() && !chance(lossPercent)) {
+            var unused = to.running().onProcessExited(exited, to.clock());
+            flush(to);
           }
         });
   }

@@ -342,4 +342,24 @@ final class LeaseStateMachineTest {
 
     assertThat(VIEW.members()).anyMatch(n -> node(n).held(cell(1), now).isPresent());
   }
+
+  @Test
+  void theExitOfItsHolderEndsALeaseBeforeItExpires() {
+    for (NodeId n : List.of(A, B)) {
+      node(n).open(cell(1), 0, Epoch.NONE, now);
+      node(n).acquire(cell(1), VIEW, TIMING.maxLease(), true, now);
+      advance(TIMING.timeout());
+    }
+    long incarnation = A.uuid().getLeastSignificantBits();
+    assertThat(node(B).onProcessExited(incarnation + 100, now)).isEmpty();
+    start(A, LIMITS);
+
+    assertThat(node(B).onProcessExited(incarnation, now)).contains(A);
+    advance(TIMING.timeout()); // B tries before C has the notice
+    assertThat(node(B).held(cell(1), now)).isEmpty();
+    assertThat(node(C).onProcessExited(incarnation, now)).contains(A);
+    advance(5 * TIMING.timeout());
+
+    assertThat(node(B).held(cell(1), now)).isPresent();
+  }
 }

@@ -101,7 +101,12 @@ final class MrcMasterCrashTest {
     for (int round = 0; round < 2; round++) {
       int master = master();
       assertThat(master).as(outputs()).isNotNegative();
-      mrcs.get(master).kill();
+      if (round == 0) {
+        mrcs.get(master).crash();
+        Eventually.holds("a crash notice", LIMIT, () -> outputs().contains("event=crash-notice"));
+      } else {
+        mrcs.get(master).kill();
+      }
       application.await(50);
       mrcs.set(master, mrc(round == 0 ? OWN_PROCESS : TEST_JVM, master));
       application.await(20);

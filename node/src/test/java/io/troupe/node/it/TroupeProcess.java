@@ -275,6 +275,13 @@ final class TroupeProcess implements AutoCloseable {
     await(STOP_SECONDS);
   }
 
+  /** Like {@link #kill}, but its child processes survive, as they do after a crash. */
+  void crash() {
+    requireOwnProcess();
+    process.destroyForcibly();
+    await(STOP_SECONDS);
+  }
+
   private void requireOwnProcess() {
     if (process instanceof InJvmCommand) {
       throw new AssertionError("a signal needs a process: start the node with OWN_PROCESS");

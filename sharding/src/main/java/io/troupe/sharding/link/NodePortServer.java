@@ -44,6 +44,7 @@ public final class NodePortServer extends Setup implements AutoCloseable {
   private volatile Optional<LegacyRequestServer.Handler> handler = Optional.empty();
   private volatile Supplier<Optional<UUID>> cluster = Optional::empty;
   private volatile Supplier<String> waitsFor = () -> "";
+  private volatile Consumer<CrashNotice> crashListener = notice -> {};
 
   private NodePortServer(
       InetSocketAddress address, TlsContext tlsContext, NodeId self, int maxMessageBytes)
@@ -56,7 +57,11 @@ public final class NodePortServer extends Setup implements AutoCloseable {
             (channel, ended) ->
                 new ServerRequestConnection(
                     channel, tlsContext, maxMessageBytes, this::admit, ended, blocking));
-    this.port = new PortMultiplexer(address, channel -> blocking.execute(() -> accept(channel)));
+    this.port =
+        new PortMultiplexer(
+            address,
+            channel -> blocking.execute(() -> accept(channel)),
+            notice -> crashListener.accept(notice));
   }
 
   /** Binds the address that Artery would bind with this configuration. */
@@ -112,6 +117,11 @@ public final class NodePortServer extends Setup implements AutoCloseable {
   public void setHandshakeSources(Supplier<Optional<UUID>> clusterId, Supplier<String> waitingFor) {
     cluster = clusterId;
     waitsFor = waitingFor;
+  }
+
+  /** Sets the receiver of other nodes' crash notices, which must not block. */
+  public void onCrashNotice(Consumer<CrashNotice> listener) {
+    crashListener = listener;
   }
 
   /** Serves the clients that connect from now on. */

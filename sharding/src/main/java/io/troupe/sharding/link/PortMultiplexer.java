@@ -11,6 +11,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
@@ -24,14 +25,20 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lets client links and Artery share one TCP port. A connection that begins with {@link #PREAMBLE}
- * gets it echoed and is handed over, so a link pays nothing afterwards. Pekko cannot adopt a
- * socket, so one thread relays all other connections, byte for byte, to Artery's loopback port.
+ * gets it echoed and is handed over, so a link pays nothing afterwards. Another preamble introduces
+ * a {@link CrashNotice}. Pekko cannot adopt a socket, so one thread relays all other connections,
+ * byte for byte, to Artery's loopback port.
  */
 final class PortMultiplexer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PortMultiplexer.class);
 
   /** A TLS record of an impossible version: Artery hangs up on it at once, with or without TLS. */
   private static final byte[] PREAMBLE = {22, 0, 'T', 'R', 'O', 'U', 'P', 1};
+
+  private static final byte[] NOTICE_PREAMBLE = {22, 0, 'T', 'R', 'O', 'U', 'P', 2};
+
+  /** Anyone can send a notice, and each costs a pass over all leases. Dropping one is safe. */
+  private static final int MAX_NOTICES_PER_SECOND = 16;
 
   private static final int BACKLOG = 1_024;
   private static final int BUFFER_BYTES = 64 << 10;
@@ -45,18 +52,25 @@ final class PortMultiplexer implements AutoCloseable {
   private final ServerSocketChannel server;
   private final Selector selector;
   private final Consumer<SocketChannel> links;
+  private final Consumer<CrashNotice> notices;
   private final Thread thread = Thread.ofPlatform().daemon().name("node-port").unstarted(this::run);
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
   private final SequencedSet<RelaySocket> undecided = new LinkedHashSet<>();
   private int arteryPort;
+  private long noticeSecond;
+  private int noticesInSecond;
   private volatile boolean closed;
 
   /**
    * Binds the port. Connections wait in the backlog until {@link #start}.
    *
    * @param links takes over a client's connection, without blocking
+   * @param notices receives unverified crash notices, and must not block
    */
-  PortMultiplexer(InetSocketAddress address, Consumer<SocketChannel> links) throws IOException {
+  PortMultiplexer(
+      InetSocketAddress address, Consumer<SocketChannel> links, Consumer<CrashNotice> notices)
+      throws IOException {
+    this.notices = notices;
     this.links = links;
     this.server = ServerSocketChannel.open();
     try {
@@ -130,12 +144,22 @@ final class PortMultiplexer implements AutoCloseable {
     }
   }
 
+  private void deliver(CrashNotice notice) {
+    long second = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime());
+    noticesInSecond = second == noticeSecond ? noticesInSecond + 1 : 1;
+    noticeSecond = second;
+    if (noticesInSecond <= MAX_NOTICES_PER_SECOND) {
+      notices.accept(notice);
+    }
+  }
+
   /** One socket. It is read only while its peer has nothing left to write, which bounds memory. */
   private final class RelaySocket {
     private final SocketChannel channel;
     private final SelectionKey key;
     private final boolean isArtery;
     private final ByteBuffer first = ByteBuffer.allocate(PREAMBLE.length);
+    private final ByteBuffer secret = ByteBuffer.allocate(CrashNotice.BYTES);
     private ByteBuffer unwritten = ByteBuffer.allocate(0);
     private @Nullable RelaySocket peer;
 
@@ -174,6 +198,8 @@ final class PortMultiplexer implements AutoCloseable {
     private void decide() throws IOException {
       if (channel.read(first) < 0) {
         close();
+      } else if (Arrays.equals(first.array(), NOTICE_PREAMBLE)) {
+        readNotice();
       } else if (!first.duplicate().flip().equals(ByteBuffer.wrap(PREAMBLE, 0, first.position()))) {
         connectToArtery();
       } else if (!first.hasRemaining()) {
@@ -181,6 +207,15 @@ final class PortMultiplexer implements AutoCloseable {
         key.cancel();
         channel.write(first.flip()); // always fits into the empty socket buffer
         links.accept(channel);
+      }
+    }
+
+    private void readNotice() throws IOException {
+      if (channel.read(secret) < 0) {
+        close();
+      } else if (!secret.hasRemaining()) {
+        close();
+        deliver(new CrashNotice(new String(secret.array(), StandardCharsets.US_ASCII)));
       }
     }
 

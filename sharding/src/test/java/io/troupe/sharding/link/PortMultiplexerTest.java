@@ -25,7 +25,7 @@ final class PortMultiplexerTest {
   private final CompletableFuture<SocketChannel> link = new CompletableFuture<>();
   private final ServerSocket artery = new ServerSocket(0, 8, HERE);
   private final PortMultiplexer port =
-      new PortMultiplexer(new InetSocketAddress(HERE, 0), link::complete);
+      new PortMultiplexer(new InetSocketAddress(HERE, 0), link::complete, notice -> {});
 
   PortMultiplexerTest() throws IOException {
     port.start(artery.getLocalPort());
