@@ -43,7 +43,7 @@ public final class MemoryMountLauncher {
     return FuseSettings.parse(config(overrides), volume);
   }
 
-  static Config config(String overrides) {
+  public static Config config(String overrides) {
     Path defaults =
         Files.exists(Path.of("../application.conf"))
             ? Path.of("../application.conf")

@@ -386,6 +386,10 @@ final class LeaseProposer {
   void handle(NodeId from, LeaseMessage reply, long now) {
     LeaseRound r = round;
     int member = members.indexOf(from);
+    // Also after the round was won: a participant without the vote could not use a crash notice.
+    needsFullRound |=
+        (reply instanceof LeaseMessage.Forgotten f && f.ballot().equals(heldIn))
+            || (reply instanceof LeaseMessage.Outbid o && o.ballot().equals(heldIn));
     if (r == null || member < 0) {
       return;
     }
@@ -413,19 +417,19 @@ final class LeaseProposer {
         }
       }
       case LeaseMessage.Forgotten m -> {
-        if (r.phase() == LeaseRound.Phase.RENEW && m.ballot().equals(r.ballot)) {
-          needsFullRound = true;
-          if (r.recordRejection(member)) {
-            declined(r, now);
-          }
+        if (r.phase() == LeaseRound.Phase.RENEW
+            && m.ballot().equals(r.ballot)
+            && r.recordRejection(member)) {
+          declined(r, now);
         }
       }
       case LeaseMessage.Held m -> {
         if (r.phase() == LeaseRound.Phase.PREPARE && m.ballot().equals(r.ballot)) {
           acceptor.learn(m.lease(), now);
           round = null;
-          // The sender may not have learned of the release yet.
-          if (expiry.isPlausible(m.lease(), now) && !acceptor.isReleased(m.lease())) {
+          if (autoRenew && acceptor.isReleased(m.lease())) {
+            nextTry = now + timing.timeout() / 4; // the sender has yet to learn of the release
+          } else if (expiry.isPlausible(m.lease(), now)) {
             heldBy(m.lease(), now);
           } else {
             failed(now);

@@ -358,8 +358,19 @@ final class LeaseStateMachineTest {
     advance(TIMING.timeout()); // B tries before C has the notice
     assertThat(node(B).held(cell(1), now)).isEmpty();
     assertThat(node(C).onProcessExited(incarnation, now)).contains(A);
-    advance(5 * TIMING.timeout());
+    advance(TIMING.timeout());
 
     assertThat(node(B).held(cell(1), now)).isPresent();
+  }
+
+  @Test
+  void aRestartedParticipantRegainsItsVoteAlthoughItAnswersLast() {
+    node(A).open(cell(1), 0, Epoch.NONE, now);
+    node(A).acquire(cell(1), VIEW, TIMING.maxLease(), true, now);
+    advance(TIMING.timeout());
+    start(C, LIMITS);
+    advance(TIMING.mutePeriod() + 2 * TIMING.maxLease());
+
+    assertThat(node(C).onProcessExited(A.uuid().getLeastSignificantBits(), now)).contains(A);
   }
 }

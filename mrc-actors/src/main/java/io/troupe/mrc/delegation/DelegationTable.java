@@ -35,8 +35,8 @@ public final class DelegationTable {
   public static final Duration TICK = Duration.ofMillis(250);
 
   /**
-   * The lease duration and recall timeout. It equals the master's lease, so that no delegation
-   * outlives a dead master.
+   * The lease duration and recall timeout. A delegation can outlive its master, so {@link #begin}
+   * recalls them all.
    */
   private static final int LEASE_MILLIS = 3_000;
 
