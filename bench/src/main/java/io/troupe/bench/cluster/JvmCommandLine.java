@@ -25,8 +25,10 @@ final class JvmCommandLine {
           "-XX:MetaspaceSize=128m",
           "-Xmx512m");
 
-  /** Disables the optimizing compiler, which pays off only after minutes. */
-  private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1";
+  /** Disables the optimizing compiler and eager compilation, which pay off only after minutes. */
+  private static final List<String> SHORT_LIVED =
+      List.of(
+          "-XX:TieredStopAtLevel=1", "-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining");
 
   // Tests run from class directories, and pass the node's jar and cache in these properties.
   private static final String JAR_PROPERTY = "troupe.bench.jar";
@@ -39,7 +41,7 @@ final class JvmCommandLine {
     List<String> words =
         build(subcommand, System.getProperty(JAR_PROPERTY, System.getProperty("java.class.path")));
     if (isShortLived) {
-      words.add(1, SHORT_LIVED);
+      words.addAll(1, SHORT_LIVED);
     }
     return words;
   }
