@@ -337,7 +337,7 @@ class FuseMountTest {
         for (int i = 0; i < stalled; i++) {
           // Direct reads also take the kernel's background slots.
           String read = "dd iflag=direct bs=4096 count=1 status=none if=f" + i;
-          readers.add(executor.submit(() -> Shell.run(mount.directory(), read)));
+          readers.add(executor.submit(() -> ShellCommandRunner.run(mount.directory(), read)));
         }
         Eventually.holds("all reads arrive", Duration.ofSeconds(20), () -> reads.get() == stalled);
 
