@@ -272,10 +272,18 @@ final class LeaseSim {
             (to, batch) -> {
               List<LeaseMessage> copy = List.copyOf(batch);
               transmit(from, to, copy);
+              if (adoptsAnothersLease(from, copy) && !stable && chance(30)) {
+                schedule(0, () -> crash(from)); // too rare a moment for the random crashes
+              }
               if (!stable && chance(repeatPercent)) {
                 transmit(from, to, copy);
               }
             });
+  }
+
+  private static boolean adoptsAnothersLease(Node n, List<LeaseMessage> batch) {
+    return batch.stream()
+        .anyMatch(m -> m instanceof LeaseMessage.Accept a && !a.lease().holder().equals(n.id));
   }
 
   private void transmit(Node from, NodeId to, List<LeaseMessage> batch) {
