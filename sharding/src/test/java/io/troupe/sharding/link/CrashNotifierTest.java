@@ -3,6 +3,7 @@ package io.troupe.sharding.link;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,7 +18,10 @@ final class CrashNotifierTest {
   private final CrashNotice notice = CrashNotice.random();
   private final CompletableFuture<CrashNotice> received = new CompletableFuture<>();
   private final PortMultiplexer port =
-      new PortMultiplexer(new InetSocketAddress("127.0.0.1", 0), link -> {}, received::complete);
+      new PortMultiplexer(
+          new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0),
+          link -> {},
+          received::complete);
   private final Process node;
 
   /** Runs a notifier until its input ends. */
