@@ -257,7 +257,7 @@ final class LeaseProposer {
   }
 
   private void startFullRound(long now) {
-    needsFullRound = false;
+    needsFullRound = true; // its promises make the old ballot useless, even if it fails
     long number = rules.countBallots() ? lastNumber + 1 : Math.max(now, lastNumber + 1);
     lastNumber = number;
     Ballot ballot =
@@ -326,6 +326,7 @@ final class LeaseProposer {
     boolean isNewLease = held == null || !held.isSameAs(lease);
     held = lease;
     heldIn = r.ballot;
+    needsFullRound &= r.phase() == LeaseRound.Phase.RENEW;
     attempt = 0;
     if (isNewLease) {
       acceptor.learn(lease, now);
@@ -362,7 +363,8 @@ final class LeaseProposer {
           new LeaseEvent.Refused(
               cell, "no majority of its participants answers", now + timing.maxLease() / 4));
     }
-    long most = timing.timeout() << Math.min(attempt, 3);
+    // A holder has no competitor to back off from, and little time left.
+    long most = held != null ? timing.timeout() / 4 + 1 : timing.timeout() << Math.min(attempt, 3);
     nextTry = now + 1 + effects.random(Math.min(most, timing.maxLease() / 2));
   }
 

@@ -37,6 +37,7 @@ final class LeaseStateMachineTest {
   private final Map<NodeId, List<CellId>> unconfirmed = new HashMap<>();
   private final Map<NodeId, Long> offsets = new HashMap<>();
   private long now = START;
+  private boolean isNetworkDown;
 
   LeaseStateMachineTest() {
     for (NodeId n : VIEW.members()) {
@@ -96,7 +97,9 @@ final class LeaseStateMachineTest {
                 (to, batch) -> {
                   batches.add(batch.size());
                   List<LeaseMessage> copy = List.copyOf(batch);
-                  node(to).receive(from, copy, clock(to));
+                  if (!isNetworkDown) {
+                    node(to).receive(from, copy, clock(to));
+                  }
                 });
       }
     }
@@ -372,5 +375,21 @@ final class LeaseStateMachineTest {
     advance(TIMING.mutePeriod() + 2 * TIMING.maxLease());
 
     assertThat(node(C).onProcessExited(A.uuid().getLeastSignificantBits(), now)).contains(A);
+  }
+
+  @Test
+  void aHolderKeepsItsLeasesIfAnOutageEndsShortlyBeforeTheyExpire() {
+    for (int i = 0; i < 50; i++) {
+      hold(A, i);
+    }
+    deliver();
+
+    isNetworkDown = true;
+    advance(TIMING.maxLease() - TIMING.drift() - 2 * TIMING.timeout());
+    isNetworkDown = false;
+    advance(TIMING.maxLease());
+
+    assertThat(heldBy(A, 50)).isEqualTo(50);
+    assertThat(eventsOf(A)).noneMatch(e -> e instanceof LeaseEvent.Lost);
   }
 }
