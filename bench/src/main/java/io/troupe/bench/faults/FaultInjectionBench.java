@@ -110,7 +110,8 @@ public final class FaultInjectionBench implements Callable<Integer> {
   public Integer call() throws Exception {
     long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
     System.out.printf("seed %d%n", seed);
-    Path place = Files.createTempDirectory(dir.toAbsolutePath(), "troupe-faults-");
+    Path place =
+        Files.createTempDirectory(Files.createDirectories(dir.toAbsolutePath()), "troupe-faults-");
     FaultRoundResults faultRoundResults = new FaultRoundResults();
     boolean passed = false;
     try (BenchCluster cluster = BenchCluster.start(BenchCluster.Layout.FOR_FAULTS, closed, place)) {
