@@ -346,6 +346,11 @@ public final class DataWriteBack {
     return isClosed;
   }
 
+  /** Starts to connect to an OSD ahead of the first write, as a liveness probe does. */
+  public void connect(OsdId osd) {
+    boolean unused = content().io().isAlive(osd);
+  }
+
   OpenFileIo content() {
     return content;
   }

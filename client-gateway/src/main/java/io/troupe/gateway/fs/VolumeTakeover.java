@@ -8,6 +8,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.locks.Lock;
@@ -42,6 +43,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -237,18 +239,18 @@ record VolumeTakeover(
 
   private CompletionStage<?> inherit(
       Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held) {
+    Set<OsdId> connected = ConcurrentHashMap.newKeySet();
     files.reserveHandlesUpTo(handles.stream().mapToLong(Inherited::handle).max().orElse(0));
-    return inBatches(
-            List.copyOf(writtenByFile(handles).entrySet()),
-            e -> report(e.getKey(), e.getValue(), dead))
+    Map<Long, Written> written = writtenByFile(handles);
+    return inBatches(List.copyOf(written.entrySet()), e -> report(e.getKey(), e.getValue(), dead))
         .thenCompose(
             done -> broadcast(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r)))
-        .thenCompose(done -> inBatches(handles, this::open))
+        .thenCompose(done -> inBatches(handles, handle -> open(handle, connected)))
         .thenRun(() -> held.forEach(this::inheritClaim))
         .thenCompose(done -> inBatches(recovery.inodes(), this::resumeClosedFile))
         .thenCompose(done -> endLegacySession(dead))
         .thenRun(leases()::resumed)
-        .thenRun(() -> syncInBackground(handles));
+        .thenRun(() -> syncInBackground(List.copyOf(written.keySet())));
   }
 
   /**
@@ -256,8 +258,7 @@ record VolumeTakeover(
    * 0.2 kept no such records. One file at a time, so that the calls that have waited for the
    * takeover do not queue behind a sync of every open file.
    */
-  private void syncInBackground(List<Inherited> handles) {
-    List<Long> written = List.copyOf(writtenByFile(handles).keySet());
+  private void syncInBackground(List<Long> written) {
     if (!written.isEmpty()) {
       var unusedSizes = partitionBroadcaster.askAll(mrc::sync);
       var unusedData = inBatches(written, 1, this::syncIfDirty);
@@ -405,8 +406,11 @@ record VolumeTakeover(
                         dead.holder())));
   }
 
-  /** Reopens a handle, and syncs the writes that are known to be unsynced. */
-  private CompletionStage<?> open(Inherited file) {
+  /**
+   * Reopens a handle, and syncs the writes that are known to be unsynced. The streams to a written
+   * file's OSDs connect while the takeover continues.
+   */
+  private CompletionStage<?> open(Inherited file, Set<OsdId> connected) {
     refusals.inherited(file.handle(), file.inode());
     return untilAnswered(() -> opener.open(file.inode(), false))
         .thenAccept(
@@ -416,6 +420,9 @@ record VolumeTakeover(
                 boolean isDirty = recovery.adopt(open) || !open.isClean();
                 if (isDirty || file.written().isPresent()) {
                   open.content().inheritUnsynced();
+                  open.content().target().xlocs().first().osds().stream()
+                      .filter(connected::add)
+                      .forEach(writeBack::connect);
                 }
                 if (isDirty) {
                   var unused = flusher.flush(open, FlushLevel.FSYNC);
