@@ -30,7 +30,6 @@ import io.troupe.fuse.transport.PausableRequestHandler;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.succession.Succession;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -132,20 +131,22 @@ public final class FuseMount implements AutoCloseable {
    * Takes over the mount of a process that has died. Applications only notice a pause.
    *
    * @param inherited the inherited state, which must include the FUSE descriptors
+   * @param idle the time since the crash; a remount has already waited for the kernel caches
    */
   public static FuseMount takeOver(
       InodeFileSystem fs,
       HandoverDescriptors inherited,
       FuseSettings settings,
-      MountRestartCommand mountRestartCommand)
+      MountRestartCommand mountRestartCommand,
+      Duration idle)
       throws IOException, InterruptedException {
+    long idleSinceNanos = System.nanoTime() - idle.toNanos();
     HandoverState.MountParameters previous = inherited.state().mount();
     FuseOperationDispatcher fuseOperationDispatcher =
         new FuseOperationDispatcher(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     // Entries that the dead process let the kernel cache cannot be recalled, so other clients must
     // wait until they have expired.
-    Thread.sleep(
-        cacheValidity(settings).minusMillis(ManagementFactory.getRuntimeMXBean().getUptime()));
+    Thread.sleep(cacheValidity(settings).minusNanos(System.nanoTime() - idleSinceNanos));
     fuseOperationDispatcher.takeOver(inherited.state());
     List<FuseDeviceChannel> channels =
         inherited.channels().stream().map(FuseDeviceChannel::of).toList();

@@ -13,12 +13,17 @@ import java.util.Map;
  * @param variables additions to the environment of this process
  * @param files files that the next process inherits after a crash
  * @param timeout time for the process to start, connect and take over
+ * @param keepsSpare whether to start the process in advance, as a {@link SpareProcess}
  */
 public record MountRestartCommand(
-    List<String> command, Map<String, String> variables, List<MemoryFile> files, Duration timeout) {
+    List<String> command,
+    Map<String, String> variables,
+    List<MemoryFile> files,
+    Duration timeout,
+    boolean keepsSpare) {
   /** For a mount that ends with its process. */
   static final MountRestartCommand NONE =
-      new MountRestartCommand(List.of(), Map.of(), List.of(), Duration.ZERO);
+      new MountRestartCommand(List.of(), Map.of(), List.of(), Duration.ZERO, false);
 
   /** A mutable map, without the variables that have started this process as a successor. */
   Map<String, String> environment(Path mount) {

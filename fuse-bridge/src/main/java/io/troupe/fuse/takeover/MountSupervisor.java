@@ -19,6 +19,8 @@ import org.slf4j.LoggerFactory;
  * {@link MountRestartCommand}. That gets an {@link HandoverDescriptors}, and kills the shell when
  * it serves.
  *
+ * <p>A {@link SpareProcess} gets the first chance, under the same time limit.
+ *
  * <p>An attempt that exceeds its time limit is killed, and the next gets twice as long. The shell
  * retries indefinitely after a kill or a {@link TakeoverAttempt#TEMPORARY_FAILURE}, and gives up
  * after 30 other failures in a row, which outlasts a package upgrade. It then aborts the connection
@@ -100,7 +102,9 @@ public final class MountSupervisor implements AutoCloseable {
   private final MemoryFile handover = MemoryFile.of("troupe-handover", new byte[0]);
 
   private final CountDownLatch closed = new CountDownLatch(1);
+  private final SpareProcess spare = new SpareProcess(handover, () -> launch(RemountStandby.SPARE));
   private ParentWatchingProcess shell;
+  private boolean isRemounting;
 
   private MountSupervisor(
       HandoverState.MountParameters mount,
@@ -176,9 +180,18 @@ public final class MountSupervisor implements AutoCloseable {
       while (!closed.await(CHECK_SECONDS, TimeUnit.SECONDS)) {
         // The delay lets an operator kill both processes, one after the other.
         wasDead = isShellDead() && !(wasDead && restartShell());
+        keepSpare();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized void keepSpare() {
+    // Without FUSE descriptors, the shell must abort the connection before the next process mounts.
+    boolean isWanted = mountRestartCommand.keepsSpare() && inherited.size() > 1;
+    if (isWanted && !isRemounting && closed.getCount() > 0 && shell.isAlive()) {
+      spare.ensureRunning(shell.pid());
     }
   }
 
@@ -189,6 +202,9 @@ public final class MountSupervisor implements AutoCloseable {
   private synchronized boolean restartShell() {
     try {
       if (isShellDead()) {
+        if (!isRemounting) {
+          spare.stop(); // its promotion names the dead shell
+        }
         shell.close();
         shell = startShell();
         LOG.warn("directory={} event=supervisor-restarted", mount.directory());
@@ -225,14 +241,25 @@ public final class MountSupervisor implements AutoCloseable {
       isCommitted = true;
     } finally {
       if (!isCommitted) {
-        standby.close();
+        abort(standby);
       }
     }
   }
 
   private synchronized ParentWatchingProcess startStandby(String request) throws IOException {
     requireOpen();
-    handover.writeLine("");
+    spare.stop(); // it has the old version and the old settings
+    ParentWatchingProcess standby = launch(request);
+    isRemounting = true;
+    return standby;
+  }
+
+  private synchronized void abort(ParentWatchingProcess standby) {
+    standby.close();
+    isRemounting = false;
+  }
+
+  private ParentWatchingProcess launch(String request) throws IOException {
     Map<String, String> environment = mountRestartCommand.environment(mount.directory());
     environment.put(
         RemountStandby.VARIABLE,
@@ -260,6 +287,7 @@ public final class MountSupervisor implements AutoCloseable {
     if (closed.getCount() > 0) {
       closed.countDown();
       shell.close();
+      spare.kill();
       handover.close();
     }
   }

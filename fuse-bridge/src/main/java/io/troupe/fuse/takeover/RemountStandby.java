@@ -21,12 +21,17 @@ import java.util.Optional;
  * The standby and the supervisor both read the line after the old process has died. So they agree
  * on which of them provides the next process, whenever it dies.
  *
+ * <p>A {@link SpareProcess} is promoted as soon as it starts, and never writes the line.
+ *
  * @param inherited as {@link HandoverDescriptors#VARIABLE}, which would make an earlier version
  *     take over at once
  * @param request the id of the remount
  */
 public record RemountStandby(MemoryFile handover, String inherited, String request) {
   static final String VARIABLE = "TROUPE_STANDBY";
+
+  /** The request id of a {@link SpareProcess}, which no remount can have. */
+  static final String SPARE = "";
 
   private static final String READY = "ready ";
   private static final String FAILED = "failed ";
@@ -39,6 +44,10 @@ public record RemountStandby(MemoryFile handover, String inherited, String reque
         .map(
             words ->
                 new RemountStandby(new MemoryFile(Integer.parseInt(words[0])), words[1], words[2]));
+  }
+
+  public boolean isSpare() {
+    return request.equals(SPARE);
   }
 
   String encode() {
@@ -59,6 +68,16 @@ public record RemountStandby(MemoryFile handover, String inherited, String reque
   /** Reports readiness and waits for the old process to exit. Returns whether to take over. */
   public boolean awaitTurn() throws IOException {
     handover.writeLine(READY + ProcessHandle.current().pid());
+    return awaitExit();
+  }
+
+  /** Waits as a spare for the old process to die. Returns whether to take over. */
+  public boolean awaitCrash() throws IOException {
+    // Killing the supervisor first ends the mount. A zombie has no command.
+    return awaitExit() && supervisor().flatMap(shell -> shell.info().command()).isPresent();
+  }
+
+  private boolean awaitExit() throws IOException {
     System.in.transferTo(OutputStream.nullOutputStream());
     return isPromoted();
   }

@@ -32,8 +32,17 @@ public record TakeoverAttempt(int number, Duration crashUptime) {
         .map(words -> new TakeoverAttempt(Integer.parseInt(words[1]), seconds(words[2])));
   }
 
+  /** The attempt of a spare process, which has seen the crash just now. */
+  public static TakeoverAttempt beginningNow() throws IOException {
+    return new TakeoverAttempt(1, uptime());
+  }
+
   public Duration sinceCrash() throws IOException {
-    return seconds(Files.readString(Path.of("/proc/uptime")).split(" ", 2)[0]).minus(crashUptime);
+    return uptime().minus(crashUptime);
+  }
+
+  private static Duration uptime() throws IOException {
+    return seconds(Files.readString(Path.of("/proc/uptime")).split(" ", 2)[0]);
   }
 
   private static Duration seconds(String decimal) {

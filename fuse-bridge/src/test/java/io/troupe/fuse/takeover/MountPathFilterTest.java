@@ -28,7 +28,7 @@ final class MountPathFilterTest {
   void aSuccessorSearchesNoProgramsInTheMount() {
     MountRestartCommand mountRestartCommand =
         new MountRestartCommand(
-            List.of(), Map.of("PATH", "/vol/bin:/usr/bin"), List.of(), Duration.ZERO);
+            List.of(), Map.of("PATH", "/vol/bin:/usr/bin"), List.of(), Duration.ZERO, false);
 
     assertThat(mountRestartCommand.environment(Path.of("/vol")).get("PATH"))
         .isEqualTo("/usr/bin:/bin");

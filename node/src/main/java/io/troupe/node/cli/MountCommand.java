@@ -25,6 +25,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -41,6 +43,7 @@ import picocli.CommandLine.Spec;
             + " process dies, a new one takes over the mount.",
     mixinStandardHelpOptions = true)
 final class MountCommand implements Callable<Integer> {
+  private static final Logger LOG = LoggerFactory.getLogger(MountCommand.class);
   private static final long STOP_SECONDS = 40;
   private static final Duration RECONNECT_PAUSE = Duration.ofSeconds(1);
 
@@ -61,18 +64,19 @@ final class MountCommand implements Callable<Integer> {
       description = "return when the mount is usable; a background process serves it")
   private boolean background;
 
-  private final Optional<TakeoverAttempt> attempt = TakeoverAttempt.ofThisProcess();
+  private Optional<TakeoverAttempt> attempt = TakeoverAttempt.ofThisProcess();
   private final CountDownLatch closed = new CountDownLatch(1);
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     try {
       if (LegacyRemount.isTrial()) {
-        return trial();
+        trial(loadSettings());
+        return 0;
       }
       Optional<RemountStandby> standby = RemountStandby.ofThisProcess();
       if (standby.isPresent()) {
-        return remount(standby.get());
+        return standby.get().isSpare() ? standBy(standby.get()) : remount(standby.get());
       }
       Optional<HandoverDescriptors> inherited = HandoverDescriptors.ofThisProcess();
       return inherited.isPresent() ? recover(inherited.get()) : mountFirst();
@@ -98,11 +102,33 @@ final class MountCommand implements Callable<Integer> {
   }
 
   /** Checks the settings and the connection, without mounting. */
-  private int trial() throws InterruptedException {
-    try (CliConnection troupe = CliConnection.connect(cluster, loadSettings())) {
+  private void trial(Config config) throws InterruptedException {
+    try (CliConnection troupe = CliConnection.connect(cluster, config)) {
       var unused = troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
+    }
+  }
+
+  /** Waits as the spare process, without a connection, and takes over after a crash. */
+  private int standBy(RemountStandby spare) throws IOException, InterruptedException {
+    InstalledClassPath atStart = InstalledClassPath.current();
+    Config config = MountTakeoverSettings.loadSaved(TroupeCommand.of(parent));
+    Thread.ofPlatform().daemon().name("warm-up").start(() -> warmUp(config));
+    // After an upgrade, the supervisor starts the installed version instead.
+    if (!spare.awaitCrash() || !atStart.equals(InstalledClassPath.current())) {
       return 0;
     }
+    attempt = Optional.of(TakeoverAttempt.beginningNow());
+    return recover(HandoverDescriptors.ofThisProcess().orElseThrow());
+  }
+
+  /** Loads and compiles the code that connects, which is half of a new JVM's takeover. */
+  private void warmUp(Config config) {
+    try {
+      trial(config);
+    } catch (FsException | CommandFailure | InterruptedException e) {
+      LOG.debug("event=warm-up-failed", e); // the takeover reports a cause that persists
+    }
+    LOG.info("pid={} event=spare-process-ready", ProcessHandle.current().pid());
   }
 
   /** Does everything that can fail while the old process still serves, and then takes over. */
@@ -133,7 +159,8 @@ final class MountCommand implements Callable<Integer> {
                 fs,
                 HandoverDescriptors.ofThisProcess().orElseThrow(),
                 config,
-                mountRestartCommand);
+                mountRestartCommand,
+                phases.elapsed());
         phases.finished("recover");
         return serve(mount, false, Optional.empty());
       }
@@ -167,7 +194,9 @@ final class MountCommand implements Callable<Integer> {
             directory);
         mount = mount(fs, config, mountPoint, Optional.empty());
       } else {
-        mount = takeOver(troupe, fs, inherited, config, successor(mountPoint, config));
+        mount =
+            takeOver(
+                troupe, fs, inherited, config, successor(mountPoint, config), phases.elapsed());
       }
       phases.finished("recover");
       return serve(mount, false, Optional.empty());
@@ -194,10 +223,11 @@ final class MountCommand implements Callable<Integer> {
       VolumeFileSystem fs,
       HandoverDescriptors inherited,
       Config config,
-      MountRestartCommand mountRestartCommand)
+      MountRestartCommand mountRestartCommand,
+      Duration idle)
       throws IOException, InterruptedException {
     try {
-      return FuseMount.takeOver(fs, inherited, settings(config), mountRestartCommand);
+      return FuseMount.takeOver(fs, inherited, settings(config), mountRestartCommand, idle);
     } catch (IOException | RuntimeException e) {
       if (inherited.isMounted()) {
         troupe.abandon(); // the next attempt needs the files and locks that this one has inherited

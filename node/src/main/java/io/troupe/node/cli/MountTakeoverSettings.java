@@ -63,6 +63,11 @@ final class MountTakeoverSettings {
         LOG.warn("event=configuration-ignored cause=\"{}\"", e.getMessage());
       }
     }
+    return loadSaved(options);
+  }
+
+  /** The settings of the process that has started this one or its supervisor. */
+  static Config loadSaved(CommonOptions options) {
     return checked(options.loadOnly(Path.of(System.getenv(SETTINGS_VARIABLE))));
   }
 
@@ -121,7 +126,8 @@ final class MountTakeoverSettings {
             Boolean.toString(mayReread),
             "JAVA_HOME",
             System.getProperty("java.home"));
-    return new MountRestartCommand(command, variables, files, START_LIMIT);
+    return new MountRestartCommand(
+        command, variables, files, START_LIMIT, config.getBoolean("troupe.fuse.spare-process"));
   }
 
   private static boolean needsCopy(MountPathFilter mount, Path path) {

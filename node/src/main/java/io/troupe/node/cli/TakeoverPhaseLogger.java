@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,14 +20,20 @@ final class TakeoverPhaseLogger {
 
   TakeoverPhaseLogger(Optional<TakeoverAttempt> attempt) throws IOException {
     this.attempt = attempt.map(TakeoverAttempt::number).orElse(1);
-    Duration uptime = Duration.ofMillis(ManagementFactory.getRuntimeMXBean().getUptime());
-    Duration total = attempt.isPresent() ? attempt.get().sinceCrash() : uptime;
+
+    Duration total =
+        attempt.isPresent()
+            ? attempt.get().sinceCrash()
+            : Duration.ofMillis(ManagementFactory.getRuntimeMXBean().getUptime());
     this.beginNanos = System.nanoTime() - total.toNanos();
-    this.lastMillis = total.minus(uptime).toMillis();
+  }
+
+  Duration elapsed() {
+    return Duration.ofNanos(System.nanoTime() - beginNanos);
   }
 
   void finished(String phase) {
-    long total = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
+    long total = elapsed().toMillis();
     LOG.info(
         "event=takeover attempt={} phase={} took={}ms total={}ms",
         attempt,

@@ -37,6 +37,9 @@ final class TroupeProcess implements AutoCloseable {
   private static final String LOCAL_NODES = "-Dtroupe.tls.local-nodes=";
   static final String JAR = System.getProperty("troupe.test.jar", "");
 
+  /** Restores the default. Mounts of other tests save the second JVM. */
+  static final String WITH_SPARE = "-Dtroupe.fuse.spare-process=true";
+
   private final Process process;
   private final List<String> output = new ArrayList<>();
   private final CompletableFuture<String> ready = new CompletableFuture<>();
@@ -128,6 +131,9 @@ final class TroupeProcess implements AutoCloseable {
   }
 
   private static List<String> withTestDefaults(List<String> args) {
+    if (args.getFirst().equals("mount") && !args.contains(WITH_SPARE)) {
+      return Stream.concat(args.stream(), Stream.of("-Dtroupe.fuse.spare-process=false")).toList();
+    }
     return List.of("node", "up").contains(args.getFirst()) && !configuresSecurity(args)
         ? Stream.concat(args.stream(), Stream.of("-Dtroupe.security=none")).toList()
         : args;

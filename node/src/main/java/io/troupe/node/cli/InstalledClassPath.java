@@ -1,0 +1,15 @@
+package io.troupe.node.cli;
+
+import java.io.File;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A fingerprint of the class path on disk, which changes when Troupe is upgraded or removed. */
+record InstalledClassPath(List<Long> modificationTimes, List<Long> sizesBytes) {
+  static InstalledClassPath current() {
+    List<File> files =
+        Stream.of(System.getProperty("java.class.path").split(":", -1)).map(File::new).toList();
+    return new InstalledClassPath(
+        files.stream().map(File::lastModified).toList(), files.stream().map(File::length).toList());
+  }
+}
