@@ -131,22 +131,22 @@ public final class FuseMount implements AutoCloseable {
    * Takes over the mount of a process that has died. Applications only notice a pause.
    *
    * @param inherited the inherited state, which must include the FUSE descriptors
-   * @param idle the time since the crash; a remount has already waited for the kernel caches
+   * @param sinceCrash the time since the crash; a remount has already waited for the kernel caches
    */
   public static FuseMount takeOver(
       InodeFileSystem fs,
       HandoverDescriptors inherited,
       FuseSettings settings,
       MountRestartCommand mountRestartCommand,
-      Duration idle)
+      Duration sinceCrash)
       throws IOException, InterruptedException {
-    long idleSinceNanos = System.nanoTime() - idle.toNanos();
+    long crashNanos = System.nanoTime() - sinceCrash.toNanos();
     HandoverState.MountParameters previous = inherited.state().mount();
     FuseOperationDispatcher fuseOperationDispatcher =
         new FuseOperationDispatcher(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     // Entries that the dead process let the kernel cache cannot be recalled, so other clients must
     // wait until they have expired.
-    Thread.sleep(cacheValidity(settings).minusNanos(System.nanoTime() - idleSinceNanos));
+    Thread.sleep(cacheValidity(settings).minusNanos(System.nanoTime() - crashNanos));
     fuseOperationDispatcher.takeOver(inherited.state());
     List<FuseDeviceChannel> channels =
         inherited.channels().stream().map(FuseDeviceChannel::of).toList();

@@ -38,6 +38,9 @@ public record RemountStandby(MemoryFile handover, String inherited, String reque
   private static final String GO = "go ";
   private static final Duration POLL = Duration.ofMillis(20);
 
+  /** A thread that notifies the kernel may exit only after the takeover. */
+  private static final Duration EXIT_LIMIT = Duration.ofSeconds(1);
+
   public static Optional<RemountStandby> ofThisProcess() {
     return Optional.ofNullable(System.getenv(VARIABLE))
         .map(text -> text.split(" ", -1))
@@ -66,20 +69,35 @@ public record RemountStandby(MemoryFile handover, String inherited, String reque
   }
 
   /** Reports readiness and waits for the old process to exit. Returns whether to take over. */
-  public boolean awaitTurn() throws IOException {
+  public boolean awaitTurn() throws IOException, InterruptedException {
     handover.writeLine(READY + ProcessHandle.current().pid());
     return awaitExit();
   }
 
   /** Waits as a spare for the old process to die. Returns whether to take over. */
-  public boolean awaitCrash() throws IOException {
-    // Killing the supervisor first ends the mount. A zombie has no command.
-    return awaitExit() && supervisor().flatMap(shell -> shell.info().command()).isPresent();
+  public boolean awaitCrash() throws IOException, InterruptedException {
+    InstalledClassPath running = InstalledClassPath.current();
+    return awaitExit()
+        // After an upgrade, the supervisor starts the installed version instead.
+        && running.isUnchanged()
+        // Killing the supervisor first ends the mount. A zombie has no command.
+        && supervisor().flatMap(shell -> shell.info().command()).isPresent();
   }
 
-  private boolean awaitExit() throws IOException {
+  private boolean awaitExit() throws IOException, InterruptedException {
+    long parent = ProcessHandle.current().parent().map(ProcessHandle::pid).orElse(0L);
     System.in.transferTo(OutputStream.nullOutputStream());
+    // The input ends with one thread. The others may still hold requests and file locks.
+    long deadline = System.nanoTime() + EXIT_LIMIT.toNanos();
+    while (hasSeveralThreads(parent) && System.nanoTime() - deadline < 0) {
+      Thread.sleep(POLL);
+    }
     return isPromoted();
+  }
+
+  private static boolean hasSeveralThreads(long pid) {
+    String[] threads = Path.of("/proc", Long.toString(pid), "task").toFile().list();
+    return threads != null && threads.length > 1;
   }
 
   private boolean isPromoted() throws IOException {

@@ -2,6 +2,7 @@ package io.troupe.fuse.takeover;
 
 import io.troupe.fuse.libc.MemoryFile;
 import java.io.IOException;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,6 +17,8 @@ final class SpareProcess {
   /** A spare that keeps dying, as on a machine that is out of memory, does more harm than good. */
   private static final int MAX_FAILURES = 3;
 
+  private static final Duration STABLE_AFTER = Duration.ofMinutes(10);
+
   @FunctionalInterface
   interface Launcher {
     ParentWatchingProcess start() throws IOException;
@@ -23,7 +26,12 @@ final class SpareProcess {
 
   private final MemoryFile handover;
   private final Launcher launcher;
+
+  /** Another version may not know how to be a spare. */
+  private final InstalledClassPath running = InstalledClassPath.current();
+
   private @Nullable ParentWatchingProcess process;
+  private long startNanos;
   private int failures;
 
   SpareProcess(MemoryFile handover, Launcher launcher) {
@@ -37,7 +45,8 @@ final class SpareProcess {
       if (process != null && !process.isAlive()) {
         stop();
         failed("it has exited");
-      } else if (process == null && failures < MAX_FAILURES) {
+      } else if (process == null && failures < MAX_FAILURES && running.isUnchanged()) {
+        startNanos = System.nanoTime();
         process = launcher.start();
         RemountStandby.promote(handover, process.pid(), supervisorPid);
       }
@@ -47,7 +56,7 @@ final class SpareProcess {
   }
 
   private void failed(String cause) {
-    failures++;
+    failures = System.nanoTime() - startNanos > STABLE_AFTER.toNanos() ? 1 : failures + 1;
     LOG.warn(
         "event=spare-process-missing restarts-left={} cause=\"{}\"",
         MAX_FAILURES - failures,

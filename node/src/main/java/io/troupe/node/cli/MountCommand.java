@@ -76,7 +76,7 @@ final class MountCommand implements Callable<Integer> {
       }
       Optional<RemountStandby> standby = RemountStandby.ofThisProcess();
       if (standby.isPresent()) {
-        return standby.get().isSpare() ? standBy(standby.get()) : remount(standby.get());
+        return standby.get().isSpare() ? runAsSpare(standby.get()) : remount(standby.get());
       }
       Optional<HandoverDescriptors> inherited = HandoverDescriptors.ofThisProcess();
       return inherited.isPresent() ? recover(inherited.get()) : mountFirst();
@@ -109,12 +109,11 @@ final class MountCommand implements Callable<Integer> {
   }
 
   /** Waits as the spare process, without a connection, and takes over after a crash. */
-  private int standBy(RemountStandby spare) throws IOException, InterruptedException {
-    InstalledClassPath atStart = InstalledClassPath.current();
+  private int runAsSpare(RemountStandby spare) throws IOException, InterruptedException {
+
     Config config = MountTakeoverSettings.loadSaved(TroupeCommand.of(parent));
     Thread.ofPlatform().daemon().name("warm-up").start(() -> warmUp(config));
-    // After an upgrade, the supervisor starts the installed version instead.
-    if (!spare.awaitCrash() || !atStart.equals(InstalledClassPath.current())) {
+    if (!spare.awaitCrash()) {
       return 0;
     }
     attempt = Optional.of(TakeoverAttempt.beginningNow());
@@ -125,10 +124,10 @@ final class MountCommand implements Callable<Integer> {
   private void warmUp(Config config) {
     try {
       trial(config);
+      LOG.info("pid={} event=spare-process-ready", ProcessHandle.current().pid());
     } catch (FsException | CommandFailure | InterruptedException e) {
       LOG.debug("event=warm-up-failed", e); // the takeover reports a cause that persists
     }
-    LOG.info("pid={} event=spare-process-ready", ProcessHandle.current().pid());
   }
 
   /** Does everything that can fail while the old process still serves, and then takes over. */
@@ -224,10 +223,10 @@ final class MountCommand implements Callable<Integer> {
       HandoverDescriptors inherited,
       Config config,
       MountRestartCommand mountRestartCommand,
-      Duration idle)
+      Duration sinceCrash)
       throws IOException, InterruptedException {
     try {
-      return FuseMount.takeOver(fs, inherited, settings(config), mountRestartCommand, idle);
+      return FuseMount.takeOver(fs, inherited, settings(config), mountRestartCommand, sinceCrash);
     } catch (IOException | RuntimeException e) {
       if (inherited.isMounted()) {
         troupe.abandon(); // the next attempt needs the files and locks that this one has inherited

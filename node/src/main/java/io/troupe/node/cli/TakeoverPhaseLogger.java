@@ -21,11 +21,14 @@ final class TakeoverPhaseLogger {
   TakeoverPhaseLogger(Optional<TakeoverAttempt> attempt) throws IOException {
     this.attempt = attempt.map(TakeoverAttempt::number).orElse(1);
 
-    Duration total =
-        attempt.isPresent()
-            ? attempt.get().sinceCrash()
-            : Duration.ofMillis(ManagementFactory.getRuntimeMXBean().getUptime());
+    Duration total = attempt.isPresent() ? attempt.get().sinceCrash() : uptime();
     this.beginNanos = System.nanoTime() - total.toNanos();
+    // A first attempt begins at the crash, and need not wait for JMX to load.
+    this.lastMillis = this.attempt == 1 ? 0 : total.minus(uptime()).toMillis();
+  }
+
+  private static Duration uptime() {
+    return Duration.ofMillis(ManagementFactory.getRuntimeMXBean().getUptime());
   }
 
   Duration elapsed() {

@@ -1,4 +1,4 @@
-package io.troupe.node.cli;
+package io.troupe.fuse.takeover;
 
 import java.io.File;
 import java.util.List;
@@ -11,5 +11,9 @@ record InstalledClassPath(List<Long> modificationTimes, List<Long> sizesBytes) {
         Stream.of(System.getProperty("java.class.path").split(":", -1)).map(File::new).toList();
     return new InstalledClassPath(
         files.stream().map(File::lastModified).toList(), files.stream().map(File::length).toList());
+  }
+
+  boolean isUnchanged() {
+    return equals(current());
   }
 }
