@@ -288,7 +288,8 @@ final class MasterElection {
   private void close(List<Effect> effects, Instant now) {
     boolean majority = 2 * closed.size() > view.members().size();
     if (majority) {
-      Instant free = closed.values().stream().max(Instant::compareTo).orElseThrow();
+      // Any majority will do. A member that has just restarted reports a much later time.
+      Instant free = closed.values().stream().sorted().toList().get(view.members().size() / 2);
       if (now.isAfter(free)) {
         startView(effects, now);
         return;
@@ -313,7 +314,7 @@ final class MasterElection {
         !viewStarted
             && answer.view() == view.version() - 1
             && view.members().contains(answer.node())
-            && 2 * closed.size() <= view.members().size();
+            && !closed.containsKey(answer.node());
     if (!counts) {
       return List.of();
     }

@@ -96,4 +96,20 @@ final class MasterElectionTest {
     assertThat(lease.mastership().isValid(NOW)).isFalse();
     assertThat(effects).hasAtLeastOneElementOfType(MasterElection.Effect.Hold.class);
   }
+
+  @Test
+  void aNewViewWaitsOnlyForTheEarliestMajority() {
+    NodeId restarted = new NodeId(new UUID(0, 3));
+    CellId cell = new CellId("group");
+    lease.onMembershipCommitted(2, List.of(SELF, OTHER, restarted), NOW);
+
+    lease.onViewClosed(new LeaseReply.Closed(cell, SELF, 1, NOW.plusSeconds(1)), NOW);
+    lease.onViewClosed(new LeaseReply.Closed(cell, restarted, 1, NOW.plusSeconds(9)), NOW);
+    lease.onViewClosed(new LeaseReply.Closed(cell, OTHER, 1, NOW.plusSeconds(3)), NOW);
+
+    assertThat(lease.tick(withMasterContact(false), NOW.plusSeconds(2))).isEmpty();
+    assertThat(lease.tick(withMasterContact(false), NOW.plusSeconds(4)))
+        .singleElement()
+        .isInstanceOf(MasterElection.Effect.Hold.class);
+  }
 }
