@@ -337,7 +337,12 @@ final class MultiNodeGroupTest {
     write(first, "a", 50);
     int second = (first + 1) % 3;
 
-    members.get(first).moveTo(node(second));
+    CompletableFuture<Boolean> declined = new CompletableFuture<>();
+    members.get(first).moveTo(new NodeId(new UUID(0, 99)), () -> declined.complete(true));
+    assertThat(declined)
+        .as("a handover to a node that cannot serve")
+        .succeedsWithin(Duration.ofMinutes(1));
+    members.get(first).moveTo(node(second), () -> {});
     eventually("the other to serve", () -> members.get(second).mastership().isValid(Instant.now()));
 
     assertThat(members.get(first).mastership().isValid(Instant.now())).isFalse();

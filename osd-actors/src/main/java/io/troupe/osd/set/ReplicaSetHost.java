@@ -335,7 +335,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     group.backfillProgress((node, member) -> recoveredPercent(set, node, member));
     group.bytes(() -> serving(set).map(ReplicaSetMaster::bytes).orElse(0L));
     group.files(wanted -> serving(set).flatMap(s -> s.files(wanted)));
-    group.beforeHandOver(to -> prepareHandOver(id, to, () -> group.moveTo(to)));
+    group.beforeHandOver(to -> moveMaster(id, group, to));
   }
 
   /** Returns how much of a set a member has, in percent, or 0 until the set's store is open. */
@@ -424,14 +424,14 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
 
   /** Syncs all acknowledged writes first, so that the next master has them. */
   @Override
-  public void prepareHandOver(PartitionId id, NodeId to, Runnable handOver) {
+  public void moveMaster(PartitionId id, ReplicationGroupHandle group, NodeId to) {
     int set = OsdSet.ofLog(id);
-    blocking.execute(() -> locked(set, () -> handOver(set, to, handOver)));
+    blocking.execute(() -> locked(set, () -> handOver(set, group, to)));
   }
 
-  private void handOver(int set, NodeId to, Runnable handOver) {
+  private void handOver(int set, ReplicationGroupHandle group, NodeId to) {
     ReplicaSetMaster before = served.get(set);
-    if (closed || before == null || !before.leadership().serves() || !before.isComplete(to)) {
+    if (closed || before == null || !before.leadership().serves() || !before.canHandOverTo(to)) {
       LOG.debug("set={} to={} event=not-handed-over", set, to);
       return;
     }
@@ -446,19 +446,18 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     try {
       before.close(Optional.of(to));
     } finally {
-      handOver.run();
-      // Resume serving if no other member takes over.
+      Runnable resume = () -> locked(set, () -> cancelHandOver(set, leaving));
+      group.moveTo(to, () -> blocking.execute(resume));
       CompletableFuture.delayedExecutor(
               HANDOVER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS, blocking)
-          .execute(
-              () ->
-                  locked(
-                      set,
-                      () -> {
-                        if (handingOver.remove(set, leaving)) {
-                          serveIfMaster(set);
-                        }
-                      }));
+          .execute(resume);
+    }
+  }
+
+  /** Resumes serving if no other member has taken over. */
+  private void cancelHandOver(int set, PendingHandover leaving) {
+    if (handingOver.remove(set, leaving)) {
+      serveIfMaster(set);
     }
   }
 

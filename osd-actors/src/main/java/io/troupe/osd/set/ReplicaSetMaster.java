@@ -258,8 +258,9 @@ final class ReplicaSetMaster {
     return wanted ? store.files() : Optional.empty();
   }
 
-  boolean isComplete(NodeId member) {
-    return monitor.isComplete(member);
+  /** Probes the member, because it counts as complete for seconds after it has died. */
+  boolean canHandOverTo(NodeId member) {
+    return monitor.isComplete(member) && monitor.probe(member);
   }
 
   private void runMonitor() {
@@ -312,6 +313,9 @@ final class ReplicaSetMaster {
   private void awaitComplete(NodeId next) throws InterruptedException {
     long end = System.nanoTime() + HANDOVER_TIMEOUT.toNanos();
     while (!monitor.isComplete(next) && !leadership.hasEnded() && System.nanoTime() - end < 0) {
+      if (!monitor.probe(next)) {
+        return;
+      }
       monitor.step();
       var unused = monitor.healLegacyMembers();
       Thread.sleep(PAUSE);

@@ -93,7 +93,7 @@ public final class DirReplicationGroup implements DirLeadership {
   public void moveTo(NodeId node) {
     ReplicationGroupHandle g = group;
     if (g != null) {
-      g.moveTo(node);
+      g.moveTo(node, () -> {});
     }
   }
 

@@ -255,9 +255,9 @@ final class GroupMemberActor {
           a.changes().onLearnerAnnounced(learner, percent, System.nanoTime());
         }
       }
-      case GroupMemberCommand.MoveTo(NodeId to) -> {
+      case GroupMemberCommand.MoveTo(NodeId to, Runnable onDeclined) -> {
         if (a != null) {
-          a.changes().moveTo(to);
+          a.changes().moveTo(to, onDeclined);
         }
       }
       case GroupMemberCommand.StepDown s -> stepDown(a);

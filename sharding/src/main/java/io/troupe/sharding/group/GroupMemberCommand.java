@@ -39,7 +39,7 @@ sealed interface GroupMemberCommand {
   record Propose(WriteBatch batch, Epoch epoch, CompletableFuture<Long> done)
       implements GroupMemberCommand {}
 
-  record MoveTo(NodeId node) implements GroupMemberCommand {}
+  record MoveTo(NodeId node, Runnable onDeclined) implements GroupMemberCommand {}
 
   /** Stops serving, until any member serves in a later epoch. */
   record StepDown() implements GroupMemberCommand {}

@@ -64,11 +64,9 @@ public final class GroupMembershipReconciler {
     /** Reports that this node may have started or stopped serving. Repeated shortly afterwards. */
     void mastershipChanged(PartitionId id);
 
-    /**
-     * Prepares a hand-over, and runs the callback when ready, or never if the target cannot serve.
-     */
-    default void prepareHandOver(PartitionId id, NodeId to, Runnable handOver) {
-      handOver.run();
+    /** Hands the mastership to a member, unless that member cannot serve. */
+    default void moveMaster(PartitionId id, ReplicationGroupHandle group, NodeId to) {
+      group.moveTo(to, () -> {});
     }
 
     /** Reports that the group's local data has been deleted. */
@@ -206,10 +204,7 @@ public final class GroupMembershipReconciler {
                     .forEach(
                         h ->
                             Optional.ofNullable(members.get(h.partition()))
-                                .ifPresent(
-                                    g ->
-                                        groupAdapter.prepareHandOver(
-                                            h.partition(), h.to(), () -> g.moveTo(h.to()))));
+                                .ifPresent(g -> groupAdapter.moveMaster(h.partition(), g, h.to())));
             case Serving(PartitionId id) -> {
               groupAdapter.mastershipChanged(id);
               timers.startSingleTimer(id, new Remind(id), REMINDER_DELAY);

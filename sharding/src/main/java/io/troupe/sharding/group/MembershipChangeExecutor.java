@@ -47,6 +47,8 @@ final class MembershipChangeExecutor {
   /** The requested next master, if any. */
   private Optional<NodeId> successor = Optional.empty();
 
+  private Runnable onDeclined = () -> {};
+
   private Optional<Long> handingOverSince = Optional.empty();
 
   /** When this master started closing in order to hand over. */
@@ -75,8 +77,14 @@ final class MembershipChangeExecutor {
   }
 
   /** Requests a hand-over to a member, if it responds. */
-  void moveTo(NodeId node) {
+  void moveTo(NodeId node, Runnable onDeclined) {
     successor = Optional.of(node);
+    this.onDeclined = onDeclined;
+  }
+
+  private void decline() {
+    onDeclined.run();
+    onDeclined = () -> {};
   }
 
   void onLearnerAnnounced(MembershipChangePlan.Learner learner, int percent, long nowNanos) {
@@ -87,6 +95,7 @@ final class MembershipChangeExecutor {
   /** Resets the state for a new epoch, whose log has no learners yet. */
   void onNewEpoch() {
     round++;
+    onDeclined = () -> {};
     learners = Set.of();
     waiting = false;
     probe = 0;
@@ -124,6 +133,7 @@ final class MembershipChangeExecutor {
         member.transfer(self);
         handingOverSince = Optional.empty();
         successor = Optional.empty();
+        decline();
       }
       return;
     }
@@ -173,6 +183,9 @@ final class MembershipChangeExecutor {
               .filter(responsive)
               .findFirst();
       successor = Optional.empty();
+      if (named.isEmpty()) {
+        decline();
+      }
       if (named.isPresent() || beforeHandOver.isEmpty()) {
         named.or(plan::successor).ifPresent(to -> handOver(member, to, nowNanos));
       } else if (closingSince.isEmpty() || nowNanos - closingSince.get() > CLOSE_NANOS) {

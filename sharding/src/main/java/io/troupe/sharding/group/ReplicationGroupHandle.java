@@ -249,9 +249,13 @@ public final class ReplicationGroupHandle {
     return beforeHandOver;
   }
 
-  /** Hands the mastership to a member once that member has caught up. */
-  public void moveTo(NodeId node) {
-    member.tell(new GroupMemberCommand.MoveTo(node));
+  /**
+   * Hands the mastership to a member once that member has caught up.
+   *
+   * @param onDeclined runs if that member does not respond or is incomplete; it must not block
+   */
+  public void moveTo(NodeId node, Runnable onDeclined) {
+    member.tell(new GroupMemberCommand.MoveTo(node, onDeclined));
   }
 
   /**
