@@ -12,6 +12,7 @@ import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -38,14 +39,23 @@ final class SpareProcessTest {
           FileChannel.open(Files.createFile(mount.resolve("f")), StandardOpenOption.WRITE)) {
         String probe = "getfattr -n user." + MountProcessId.ATTRIBUTE + " .";
         assumeTrue(ShellRunner.attempt(mount, probe).status() == 0, "needs Linux 6.9");
-        file.write(UTF_8.encode("before "));
+        FileLock lock = file.lock();
 
         ProcessHandle killed = awaitSpare(mount);
         killed.destroyForcibly();
         awaitExit(killed);
         ProcessHandle spare = awaitSpare(mount);
+        String ready = "pid=" + spare.pid() + " event=spare-process-ready";
+        Eventually.holds(
+            "the spare is ready", LIMIT, () -> volume.process(mount).output().contains(ready));
+        file.write(UTF_8.encode("before "));
         server(mount).destroyForcibly();
         Eventually.holds("the spare serves", LIMIT, () -> server(mount).equals(spare));
+
+        try (FileChannel other = FileChannel.open(volume.first().resolve("f"))) {
+          assertThat(other.tryLock(0, 1, true)).as("the inherited lock excludes others").isNull();
+        }
+        lock.release();
 
         ProcessHandle outdated = awaitSpare(mount);
         assertThat(TroupeCommand.run("remount", mount.toString())).isZero();

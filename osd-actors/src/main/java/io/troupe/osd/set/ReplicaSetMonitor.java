@@ -18,7 +18,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +37,6 @@ public final class ReplicaSetMonitor implements ReplicaSetMember.Leadership {
   private static final long FORGET_NANOS = Duration.ofSeconds(30).toNanos();
 
   private static final int MAX_SYNCS_WITHOUT_QUORUM = 2;
-  private static final long PROBE_MILLIS = 1000;
 
   private static final class MonitoredMember {
     /** The member's id in the group, and its id when the last report was requested. */
@@ -202,12 +200,11 @@ public final class ReplicaSetMonitor implements ReplicaSetMember.Leadership {
     return pause;
   }
 
-  /** Whether another member answers promptly. Blocks. */
+  /** Whether another member answers now. Blocks until its reply or the timeout. */
   public boolean probe(NodeId node) {
     return ReplicatedSegmentFile.startOrFail(() -> replicaSetClient.report(node))
         .handle((report, failure) -> failure == null)
         .toCompletableFuture()
-        .completeOnTimeout(false, PROBE_MILLIS, TimeUnit.MILLISECONDS)
         .join();
   }
 
