@@ -453,6 +453,8 @@
               </goals>
               <configuration>
                 <version>[25,26)</version>
+                <!-- Also if Maven runs on JDK 25: without a toolchain, the exec plugin takes java from PATH. -->
+                <useJdk>Never</useJdk>
               </configuration>
             </execution>
           </executions>
