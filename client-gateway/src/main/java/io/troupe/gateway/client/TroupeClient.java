@@ -27,6 +27,7 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
+import io.troupe.gateway.actor.VolumeGatewayActor;
 import io.troupe.gateway.backlog.BacklogDirectory;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.content.WriteMemoryBudget;
@@ -94,6 +95,8 @@ public final class TroupeClient implements AutoCloseable {
    */
   private record ReplacedSession(VolumeFileSystem fs, ActorRef<SessionEvent> session) {}
 
+  private record VolumeActors(VolumeGatewayActor gateway, ActorRef<SessionEvent> session) {}
+
   private final ActorSystem<?> system;
   private final Optional<RemoteClusterConnection> remote;
   private final Optional<SessionHeartbeatSender> sessions;
@@ -110,8 +113,7 @@ public final class TroupeClient implements AutoCloseable {
   private final HeldCapabilities capabilities;
   private volatile CompletableFuture<?> sessionsEnded = CompletableFuture.completedFuture(true);
 
-  /** The open file systems and their sessions. */
-  private final Map<VolumeFileSystem, ActorRef<SessionEvent>> open = new ConcurrentHashMap<>();
+  private final Map<VolumeFileSystem, VolumeActors> open = new ConcurrentHashMap<>();
 
   private final List<ReplacedSession> replacedSessions = new CopyOnWriteArrayList<>();
   private final Cancellable reporter;
@@ -268,34 +270,28 @@ public final class TroupeClient implements AutoCloseable {
 
   private void report() {
     DirectoryView view = cluster.view();
-    open.forEach(
-        (fs, session) -> {
-          boolean removed = isRemoved(view, fs.volume());
-          if (fs.isDone() || removed) {
-            if (removed && !fs.isDone()) {
-              LOG.warn(
-                  "volume={} event=removed effect=\"calls on it fail with ESTALE\"", fs.volume());
-            }
-            open.remove(fs);
-            fs.giveUp();
-            if (!removed) {
-              endSession(fs);
-            }
-            stopSessionActor(session);
-          } else {
-            fs.report();
-          }
-        });
-    replacedSessions.removeIf(
-        replacedSession -> {
-          boolean over = replacedSession.fs().hasToldOpens();
-          if (over) {
-            stopSessionActor(replacedSession.session());
-          }
-          return over;
-        });
+    open.forEach((fs, actors) -> actors.gateway().deliver(() -> report(fs, view)));
     remote.ifPresent(o -> o.port().refresh());
     sessions.ifPresent(s -> s.tick(this::replaceSessions));
+  }
+
+  /** Does a volume's periodic work, in its gateway actor. */
+  private void report(VolumeFileSystem fs, DirectoryView view) {
+    boolean removed = isRemoved(view, fs.volume());
+    if (removed && !fs.isDone() && open.containsKey(fs)) {
+      LOG.warn("volume={} event=removed effect=\"calls on it fail with ESTALE\"", fs.volume());
+    }
+    if (removed || fs.isDone()) {
+      stopVolume(fs, !removed);
+    } else if (open.containsKey(fs)) {
+      fs.report();
+    }
+    for (ReplacedSession replaced : replacedSessions) {
+      if (replaced.fs().equals(fs) && (!open.containsKey(fs) || fs.hasToldOpens())) {
+        replacedSessions.remove(replaced);
+        stopSessionActor(replaced.session());
+      }
+    }
   }
 
   /**
@@ -306,9 +302,14 @@ public final class TroupeClient implements AutoCloseable {
     open.replaceAll(
         (fs, former) -> {
           ActorRef<SessionEvent> session = session(fs::heard);
-          fs.continueAs(session);
-          replacedSessions.add(new ReplacedSession(fs, former));
-          return session;
+          former
+              .gateway()
+              .execute(
+                  () -> {
+                    fs.continueAs(session);
+                    replacedSessions.add(new ReplacedSession(fs, former.session()));
+                  });
+          return new VolumeActors(former.gateway(), session);
         });
   }
 
@@ -551,9 +552,17 @@ public final class TroupeClient implements AutoCloseable {
               var unused = made.thenAccept(fs -> fs.heard(event));
             });
     Mrc asked = consistency == Consistency.RELAXED ? relaxedMrc : mrc;
+    VolumeGatewayActor gateway = VolumeGatewayActor.spawn(system);
     VolumeFileSystem fs =
         new VolumeFileSystem(
-            v.id(), cluster, asked.of(v.id()), io, retry, session, Clock.systemUTC(), unsynced);
+            v.id(),
+            cluster,
+            asked.of(v.id()).in(gateway),
+            io,
+            retry,
+            session,
+            Clock.systemUTC(),
+            unsynced);
     fs.keepCapabilitiesIn(capabilities);
     if (remote.isEmpty()) {
       fs.hostedBy(new NodeProcess(DirViewCache.get(system).self(), system.startTime()));
@@ -562,12 +571,21 @@ public final class TroupeClient implements AutoCloseable {
       fs.offerDelegations();
     }
     made.complete(fs);
-    open.put(fs, session);
+    open.put(fs, new VolumeActors(gateway, session));
     return fs;
   }
 
-  private synchronized void endSession(VolumeFileSystem fs) {
-    sessionsEnded = CompletableFuture.allOf(sessionsEnded, fs.endSession().toCompletableFuture());
+  private synchronized void stopVolume(VolumeFileSystem fs, boolean endsSession) {
+    VolumeActors actors = open.remove(fs);
+    if (actors == null) {
+      return;
+    }
+    fs.giveUp();
+    if (endsSession) {
+      sessionsEnded = CompletableFuture.allOf(sessionsEnded, fs.endSession().toCompletableFuture());
+    }
+    stopSessionActor(actors.session());
+    actors.gateway().stop();
   }
 
   /** Stops the actor of a session. */
@@ -581,12 +599,9 @@ public final class TroupeClient implements AutoCloseable {
   @Override
   public void close() {
     reporter.cancel();
-    open.forEach(
-        (fs, session) -> {
-          fs.giveUp();
-          endSession(fs);
-          stopSessionActor(session);
-        });
+    synchronized (this) {
+      open.keySet().forEach(fs -> stopVolume(fs, true));
+    }
     var unused =
         sessionsEnded
             .handle((done, failure) -> true)

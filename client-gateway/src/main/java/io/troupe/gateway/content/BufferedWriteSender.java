@@ -116,7 +116,7 @@ final class BufferedWriteSender {
       FileWriteState.Target target,
       long offset,
       List<ObjectRange> ranges,
-      MemorySegment source) {
+      WriteSource source) {
     long leaseNumber = leases.leaseNumber(inode);
     long current = leases.leaseGeneration(inode);
     boolean isAdded =

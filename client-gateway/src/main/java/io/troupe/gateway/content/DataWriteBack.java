@@ -112,15 +112,15 @@ public final class DataWriteBack {
       }
       return writeThrough(open, offset, source);
     }
-    Write write = new Write(open, offset, source, new CompletableFuture<>());
+    Write write = new Write(open, offset, new WriteSource(source), new CompletableFuture<>());
     content.writeReplayer().admitWrite(open, (int) source.byteSize(), () -> attempt(write, true));
-    return write.done();
+    return write.done().whenComplete((result, failure) -> write.source().release());
   }
 
   private record Write(
-      OpenInode open, long offset, MemorySegment source, CompletableFuture<Result<Integer>> done) {
+      OpenInode open, long offset, WriteSource source, CompletableFuture<Result<Integer>> done) {
     int length() {
-      return (int) source.byteSize();
+      return (int) source.data().byteSize();
     }
 
     void completeWith(CompletionStage<Result<Integer>> outcome) {
@@ -139,7 +139,8 @@ public final class DataWriteBack {
   private void attempt(Write write, boolean mayAskForVoucher) {
     try {
       if (!bufferOrWait(write, mayAskForVoucher)) {
-        write.completeWith(writeThrough(write.open(), write.offset(), write.source()));
+        write.source().release();
+        write.completeWith(writeThrough(write.open(), write.offset(), write.source().data()));
       }
     } catch (RuntimeException e) { // on a reply's thread, the exception would not reach the caller
       write.done().completeExceptionally(e);
@@ -171,6 +172,19 @@ public final class DataWriteBack {
         sendLingering(); // these may be what fills the window
         return true;
       }
+    }
+    Optional<CompletableFuture<Void>> staging =
+        write
+            .source()
+            .stage(
+                ranges,
+                replica.striping().objectSizeBytes(),
+                memory,
+                journal.orElseThrow(),
+                content.mrc().mailbox());
+    if (staging.isPresent()) {
+      var unused = staging.get().whenComplete((staged, failure) -> attempt(write, true));
+      return true;
     }
     BufferedWriteSender sender = open.sender(this);
     if (!sender.add(journal.orElseThrow(), target, write.offset(), ranges, write.source())) {

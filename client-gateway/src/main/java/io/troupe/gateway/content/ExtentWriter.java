@@ -64,16 +64,17 @@ final class ExtentWriter {
       FileWriteState.Target target,
       long offset,
       List<ObjectRange> ranges,
-      MemorySegment source) {
+      WriteSource source) {
     StripingPolicy striping = target.xlocs().first().striping();
     Optional<Extent> joined = buffer.tail().filter(t -> canJoin(t, offset, ranges.getFirst()));
     List<ObjectRange> rest = ranges.subList(joined.isPresent() ? 1 : 0, ranges.size());
-    List<WriteMemoryBudget.Copy> copies = allocate(journal, striping, offset, rest);
+    List<WriteMemoryBudget.Copy> copies = allocate(journal, striping, offset, rest, source);
     long sizeBefore = open.content().sizeBytes();
     Optional<FileTime> time =
         copies.size() < rest.size()
             ? Optional.empty()
-            : open.content().writeBuffered(target, offset + source.byteSize(), writeBack.time());
+            : open.content()
+                .writeBuffered(target, offset + source.data().byteSize(), writeBack.time());
     if (time.isEmpty()) {
       copies.forEach(WriteMemoryBudget.Copy::close);
       return false;
@@ -81,13 +82,16 @@ final class ExtentWriter {
     truncateEpoch = target.epoch();
     lastWriteTime = time.filter(this::isAfterLastWrite).orElse(lastWriteTime);
     latestSizeBytes = sizeBefore;
-    joined.ifPresent(tail -> join(tail, source.asSlice(0, ranges.getFirst().length())));
+    joined.ifPresent(tail -> join(tail, source.part(ranges.getFirst())));
     for (int i = 0; i < rest.size(); i++) {
       ObjectRange range = rest.get(i);
-      copies.get(i).entry().append(source.asSlice(range.offsetInRange(), range.length()));
+      JournalEntry entry = copies.get(i).entry();
+      if (entry.lengthBytes() == 0) { // otherwise the copy was staged
+        entry.append(source.part(range));
+      }
       addExtent(copies.get(i), target.xlocs(), offset + range.offsetInRange(), leaseNumber);
     }
-    previousEnd = offset + source.byteSize();
+    previousEnd = offset + source.data().byteSize();
     // The small rest of an object stays the tail, so that it can carry a sync.
     boolean isSmallRest =
         previousLengthBytes < striping.objectSizeBytes()
@@ -109,7 +113,11 @@ final class ExtentWriter {
    * writes.
    */
   private List<WriteMemoryBudget.Copy> allocate(
-      WriteJournal journal, StripingPolicy striping, long offset, List<ObjectRange> ranges) {
+      WriteJournal journal,
+      StripingPolicy striping,
+      long offset,
+      List<ObjectRange> ranges,
+      WriteSource source) {
     int wanted =
         offset == 0
             ? SmallFileWriteTracker.MAX_FILE_BYTES
@@ -117,9 +125,13 @@ final class ExtentWriter {
     List<WriteMemoryBudget.Copy> copies = new ArrayList<>(ranges.size());
     for (ObjectRange range : ranges) {
       int maxBytes = striping.objectSizeBytes() - range.offsetInObject();
-      writeBack
-          .memory()
-          .allocate(journal, Math.clamp(wanted, range.length(), maxBytes))
+      source
+          .take(range)
+          .or(
+              () ->
+                  writeBack
+                      .memory()
+                      .allocate(journal, Math.clamp(wanted, range.length(), maxBytes)))
           .or(() -> writeBack.memory().allocate(journal, range.length()))
           .ifPresent(copies::add);
     }

@@ -480,7 +480,7 @@ public final class FileWriteState {
   // ---- flushing
 
   /** Nothing is left to be flushed or reported. */
-  synchronized boolean isClean() {
+  public synchronized boolean isClean() {
     return unsynced.isEmpty() && !hasBufferedWrites && !hasReport() && writesInFlight == 0;
   }
 

@@ -38,7 +38,8 @@ public record HolePuncher(OpenFileIo content, FileFlusher flusher, FileSpaceQuer
             synced ->
                 synced instanceof Result.Ok<Done>
                     ? content(open, offset, end)
-                    : punchChunk(open, offset, end)); // data that awaits a replay is no hole either
+                    : punchChunk(open, offset, end), // data that awaits a replay is no hole either
+            content.mrc().mailbox());
   }
 
   /** Continues at the next data, if there is any. */

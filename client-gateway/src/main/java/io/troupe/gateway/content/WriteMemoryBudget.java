@@ -1,5 +1,6 @@
 package io.troupe.gateway.content;
 
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.journal.JournalEntry;
 import io.troupe.gateway.journal.JournalFile;
@@ -12,6 +13,8 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +32,11 @@ public final class WriteMemoryBudget {
   private static final long HEADROOM_BYTES = 16L << 20;
 
   private record BlockedWrite(
-      UncommittedWrites writes, int bytes, AtomicBoolean claimed, Runnable action) {}
+      UncommittedWrites writes,
+      int bytes,
+      AtomicBoolean claimed,
+      GatewayMailbox mailbox,
+      Runnable action) {}
 
   private final long limitBytes;
   private final Duration maxWait;
@@ -88,13 +95,14 @@ public final class WriteMemoryBudget {
    * Runs the action as soon as that many bytes fit.
    *
    * @param writes the uncommitted writes of the file that is written
+   * @param mailbox the calling actor, in which the action runs
    */
-  void whenAvailable(UncommittedWrites writes, int bytes, Runnable action) {
+  void whenAvailable(UncommittedWrites writes, int bytes, GatewayMailbox mailbox, Runnable action) {
     if (hasCapacity(writes, bytes)) {
       action.run();
       return;
     }
-    BlockedWrite mine = new BlockedWrite(writes, bytes, new AtomicBoolean(), action);
+    BlockedWrite mine = new BlockedWrite(writes, bytes, new AtomicBoolean(), mailbox, action);
     boolean waits;
     synchronized (this) {
       waits = !isStuck && !closed;
@@ -113,7 +121,7 @@ public final class WriteMemoryBudget {
 
   private static void run(BlockedWrite w) {
     if (w.claimed().compareAndSet(false, true)) {
-      w.action().run();
+      w.mailbox().run(w.action());
     }
   }
 
@@ -148,26 +156,15 @@ public final class WriteMemoryBudget {
   }
 
   /**
-   * Copies the data of a write; empty if there is no space.
+   * Allocates an entry for the copy of a synchronous write; empty if there is no space.
    *
    * @param preferred the journal of a mount; without it, or if it is full, the copy ends with the
    *     process
-   * @param bytes empty for a punched hole
    */
-  Optional<Copy> copy(Optional<WriteJournal> preferred, MemorySegment bytes) {
-    if (limitBytes == 0) {
-      return Optional.empty();
-    }
-    int length = (int) bytes.byteSize();
-    Optional<Copy> copy =
-        preferred.flatMap(j -> allocate(j, length)).or(() -> allocateVolatile(length));
-    try {
-      copy.ifPresent(c -> c.entry().append(bytes));
-      return copy;
-    } catch (WrongThreadException | IllegalStateException e) { // confined, or closed by its owner
-      copy.ifPresent(Copy::close);
-      return Optional.empty();
-    }
+  Optional<Copy> reserve(Optional<WriteJournal> preferred, int bytes) {
+    return limitBytes == 0
+        ? Optional.empty()
+        : preferred.flatMap(j -> allocate(j, bytes)).or(() -> allocateVolatile(bytes));
   }
 
   private Optional<Copy> allocateVolatile(int capacityBytes) {
@@ -191,6 +188,21 @@ public final class WriteMemoryBudget {
 
     JournalEntry entry() {
       return entry;
+    }
+
+    /** Copies data into the entry, or closes the entry if the data is inaccessible. */
+    CompletionStage<Optional<Copy>> fill(MemorySegment bytes, GatewayMailbox mailbox) {
+      return mailbox.offload(
+          bytes.byteSize(),
+          () -> {
+            try {
+              entry.append(bytes);
+              return CompletableFuture.completedFuture(Optional.of(this));
+            } catch (WrongThreadException | IllegalStateException e) { // confined, or closed
+              close();
+              return CompletableFuture.completedFuture(Optional.empty());
+            }
+          });
     }
 
     /** Whether the copy ends with this process. */
@@ -237,8 +249,18 @@ public final class WriteMemoryBudget {
     synchronized (this) {
       isAdmissionScheduled = false;
     }
-    for (BlockedWrite next = next(); next != null; next = next()) {
-      run(next);
+    BlockedWrite next = next();
+    if (next != null) {
+      // Whether a further write fits is known only after this one has taken its space.
+      next.mailbox()
+          .execute(
+              () -> {
+                try {
+                  run(next);
+                } finally {
+                  admitWaiters();
+                }
+              });
     }
   }
 

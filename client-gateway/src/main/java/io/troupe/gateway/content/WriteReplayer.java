@@ -6,6 +6,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectPosition;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.TransferResult;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.journal.WriteJournal;
 import java.lang.foreign.MemorySegment;
@@ -41,6 +42,7 @@ public final class WriteReplayer {
   private record Key(UncommittedWrites writes, OsdId osd) {}
 
   private final StripedIo io;
+  private final GatewayMailbox mailbox;
   private final WriteMemoryBudget memory;
   private final Map<Key, CompletableFuture<Result<Long>>> inFlight = new ConcurrentHashMap<>();
 
@@ -50,8 +52,9 @@ public final class WriteReplayer {
   private volatile Optional<WriteJournal> journal = Optional.empty();
 
   /** Creates the replayer for all files of a volume. */
-  public WriteReplayer(StripedIo io, WriteMemoryBudget memory) {
+  public WriteReplayer(StripedIo io, WriteMemoryBudget memory, GatewayMailbox mailbox) {
     this.io = io;
+    this.mailbox = mailbox;
     this.memory = memory;
   }
 
@@ -62,7 +65,7 @@ public final class WriteReplayer {
 
   /** Starts a write as soon as that many bytes fit into the memory budget. */
   void admitWrite(OpenInode open, int lengthBytes, Runnable write) {
-    memory.whenAvailable(open.content().uncommitted(), lengthBytes, write);
+    memory.whenAvailable(open.content().uncommitted(), lengthBytes, mailbox, write);
   }
 
   /**
@@ -74,6 +77,7 @@ public final class WriteReplayer {
 
   private final class WriteObserver implements StripedIo.PartObserver {
     private final OpenInode open;
+    private CompletionStage<?> latestCopy = CompletableFuture.completedFuture(true);
 
     WriteObserver(OpenInode open) {
       this.open = open;
@@ -82,12 +86,22 @@ public final class WriteReplayer {
     @Override
     public Consumer<Result<TransferResult>> onSent(
         OsdId osd, ObjectRequest request, MemorySegment bytes) {
-      Optional<WriteMemoryBudget.Copy> copy =
+      MemorySegment data = request.kind() == ObjectRequest.Kind.PUNCH ? MemorySegment.NULL : bytes;
+      Optional<WriteMemoryBudget.Copy> entry =
           withoutRanks.contains(osd)
               ? Optional.empty()
-              : memory.copy(
-                  journal, request.kind() == ObjectRequest.Kind.PUNCH ? MemorySegment.NULL : bytes);
-      return reply -> onReply(this, osd, request, copy, reply);
+              : memory.reserve(journal, (int) data.byteSize());
+      CompletableFuture<Optional<WriteMemoryBudget.Copy>> copy =
+          entry.isPresent()
+              ? entry.get().fill(data, mailbox).toCompletableFuture()
+              : CompletableFuture.completedFuture(entry);
+      latestCopy = copy;
+      return reply -> onReply(this, osd, request, copy.resultNow(), reply);
+    }
+
+    @Override
+    public CompletionStage<?> dataReleased() {
+      return latestCopy;
     }
   }
 

@@ -271,9 +271,13 @@ final class DelegationLeaseRenewer {
       }
     }
     CompletableFuture<Void> dropped =
-        (recallsAll
-                ? outer.lost(partition)
-                : outer.recalled(recall.subjects(), recall.cause() == Recall.Cause.CHANGED))
+        context
+            .cluster()
+            .mailbox()
+            .pipeIn(
+                recallsAll
+                    ? outer.lost(partition)
+                    : outer.recalled(recall.subjects(), recall.cause() == Recall.Cause.CHANGED))
             .toCompletableFuture();
     var unused =
         flushBacklog(partition, recallsAll || !recall.alone().isEmpty())

@@ -103,7 +103,11 @@ public final class Holder implements Delegations {
 
   @Override
   public CompletionStage<Void> end() {
-    return leases.map(DelegationLeaseRenewer::releaseAll).orElseGet(Delegations.super::end);
+    return context
+        .cluster()
+        .mailbox()
+        .call(
+            () -> leases.map(DelegationLeaseRenewer::releaseAll).orElseGet(Delegations.super::end));
   }
 
   // ---- cache lookups

@@ -12,6 +12,7 @@ import io.troupe.actors.locks.LockWish;
 import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.content.FileFlusher;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.locks.FileLockBackend;
@@ -125,5 +126,10 @@ record MrcLockClient(
     return mrc.ask(
         partition(inode),
         r -> new VolumeCommand.FindLock(inode, opener.openTracker().session(), wanted, r));
+  }
+
+  @Override
+  public GatewayMailbox mailbox() {
+    return mrc.mailbox();
   }
 }

@@ -32,7 +32,10 @@ record OpenAuthorizationClient(
             .behindDeferred(
                 file.partition(),
                 () ->
-                    mrc.whileUnanswered(() -> capabilities.open(file, OptionalInt.of(uid), rights)))
+                    mrc.whileUnanswered(
+                        () ->
+                            mrc.mailbox()
+                                .pipeIn(capabilities.open(file, OptionalInt.of(uid), rights))))
         : mrc.about(inode)
             .ask(
                 file.partition(),

@@ -25,6 +25,8 @@ import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.XattrMode;
+import io.troupe.gateway.actor.GatewayMailbox;
+import io.troupe.gateway.actor.VolumeGatewayActor;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
@@ -57,6 +59,7 @@ import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.opens.SmallFilePrefetcher;
 import io.troupe.gateway.opens.SpeculativeFileOpener;
 import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.GatewayClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcSyncedClock;
 import io.troupe.gateway.session.SessionLeaseRenewer;
@@ -72,11 +75,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A volume of the cluster, as a file system of inodes. Its owner closes it after its last use. */
+/**
+ * A volume of the cluster, as a file system of inodes. Every call is a message to the volume's
+ * {@link VolumeGatewayActor}, which owns the components that this class connects. The owner closes
+ * the file system after its last use.
+ */
 public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeFileSystem.class);
 
@@ -85,6 +93,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   private final VolumeId volume;
   private final ClusterPort cluster;
+  private final GatewayMailbox gateway;
   private final Mrc mrc;
   private final Timer timer;
   private final MrcSyncedClock clock;
@@ -122,7 +131,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   /**
    * Creates a file system without write replay.
    *
-   * @param mrc the MRC client
+   * @param mrc the MRC client, which {@linkplain Mrc#in names} the gateway actor; without one, the
+   *     calling threads process the messages
    * @param retry the retry policy for busy OSDs and files that are being truncated
    * @param session receives the session's events; must not be shared, since each instance reports
    *     its own opens
@@ -189,19 +199,26 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   VolumeFileSystem(
       VolumeId volume,
-      ClusterPort cluster,
-      Mrc plain,
-      StripedIo unfenced,
-      Retry retry,
+      ClusterPort sharedCluster,
+      Mrc givenMrc,
+      StripedIo sharedIo,
+      Retry sharedRetry,
       ActorRef<SessionEvent> session,
       Clock clock,
       FlushSafetyRules rules,
       WriteMemoryBudget memory,
       DelegationClientSetup setup) {
     this.volume = volume;
-    this.cluster = cluster;
+    Mrc plain =
+        givenMrc.mailbox().equals(GatewayMailbox.NONE)
+            ? givenMrc.in(VolumeGatewayActor.withoutActorSystem())
+            : givenMrc;
+    this.gateway = plain.mailbox();
+    this.cluster = new GatewayClusterPort(sharedCluster, gateway);
+    StripedIo unfenced = sharedIo.in(gateway);
+    Retry retry = sharedRetry.in(gateway);
     this.timer = retry.timer();
-    this.files = new OpenFileTable((file, d) -> flusher().opened(file, d));
+    this.files = new OpenFileTable((file, d) -> flusher().opened(file, d), gateway);
     this.holder =
         new Holder(
             new Holder.Around(
@@ -231,7 +248,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     this.fence =
         new LockFence(volume, sessionLeaseRenewer, mrc, files, inode -> locks().isLocked(inode));
     StripedIo io = unfenced.withFilter(fence::wrap);
-    WriteReplayer writeReplayer = new WriteReplayer(io, memory);
+    WriteReplayer writeReplayer = new WriteReplayer(io, memory, gateway);
     this.flush =
         new FileFlusher(cluster, mrc, retry, io::isAlive, rules, writeReplayer, changes.backlogs());
     this.space = new FileSpaceQueries(cluster, mrc);
@@ -244,7 +261,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             changes.backlogs());
     this.openAuthorizationClient =
         new OpenAuthorizationClient(
-            volume, cluster, mrc, new HeldCapabilities(cluster, retry.timer()));
+            volume, cluster, mrc, new HeldCapabilities(sharedCluster, sharedRetry.timer()));
     OpenFileIo content =
         new OpenFileIo(mrc, io, retry, this.clock, writeReplayer, quotaVoucherClient);
     FileDelegationView leases =
@@ -277,7 +294,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS && !cluster.isLimited());
     this.prefetch =
         new SmallFilePrefetcher(
-            volume, speculativeFileOpener, files, holder, unfenced, retry.timer());
+            volume, speculativeFileOpener, files, holder, unfenced, retry.timer(), gateway);
     this.attributes =
         new InodeAttributeOperations(reads, changes, files, content, flush, writeBack);
     this.copies =
@@ -388,7 +405,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
-    return openAuthorizationClient.open(inode, uid, rights);
+    return gateway.call(() -> openAuthorizationClient.open(inode, uid, rights));
   }
 
   @Override
@@ -443,55 +460,78 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** Releases all opens and locks at the MRCs. Completes when they have answered, or failed to. */
   public CompletionStage<Result<Done>> endSession() {
-    String name = sessionLeaseRenewer.name();
-    return FileFlusher.allOf(
-        sessionLeaseRenewer.end().stream()
-            .map(
-                p ->
-                    mrc.<Done>whileUnanswered(
-                        () -> cluster.askVolume(p, r -> new VolumeCommand.EndSession(name, r))))
-            .toList());
+    return gateway.call(
+        () -> {
+          String name = sessionLeaseRenewer.name();
+          return FileFlusher.allOf(
+              sessionLeaseRenewer.end().stream()
+                  .map(
+                      p ->
+                          mrc.<Done>whileUnanswered(
+                              () ->
+                                  cluster.askVolume(p, r -> new VolumeCommand.EndSession(name, r))))
+                  .toList());
+        });
   }
 
   /**
    * Reports everything under a new actor, after a node without durable sessions gave up the old.
    */
   public void continueAs(ActorRef<SessionEvent> next) {
-    partitionBroadcaster.all().forEach(sessionOpensAndLocks::mayHaveBeenClosed);
-    opener.openTracker().continueAs(next);
-    locks.tellAll();
+    gateway.run(
+        () -> {
+          partitionBroadcaster.all().forEach(sessionOpensAndLocks::mayHaveBeenClosed);
+          opener.openTracker().continueAs(next);
+          locks.tellAll();
+        });
   }
 
   /** Whether all opens and locks have been reported to the MRCs. */
   public boolean hasToldOpens() {
-    return opener.openTracker().hasReportedAll() && locks.hasTold();
+    return gateway.await(() -> opener.openTracker().hasReportedAll() && locks.hasTold());
   }
 
   /** Opens nothing more and releases what is open, in the background. Returns at once. */
   @Override
   public void close() {
-    opener.close();
-    speculativeFileOpener.clear();
-    files.handles().forEach(this::release);
-    locks.end();
-    var unused =
-        FileFlusher.allOf(
-                files.all().stream().map(open -> open.drain(WriteDrainReason.SYNC)).toList())
-            .thenCompose(sent -> holder.handOver(holder.behind()))
-            .thenCompose(flushed -> holder.end());
+    gateway.run(
+        () -> {
+          opener.close();
+          speculativeFileOpener.clear();
+          files.handles().forEach(this::release);
+          locks.end();
+          var unused =
+              FileFlusher.allOf(
+                      files.all().stream().map(open -> open.drain(WriteDrainReason.SYNC)).toList())
+                  .thenCompose(sent -> holder.handOver(holder.behind()))
+                  .thenCompose(flushed -> holder.end());
+        });
   }
 
   /** Whether the volume is closed and has nothing left to send to the cluster. */
   public boolean isDone() {
-    return opener.isDone() && metadataWriteBack.dirtyPartitions().isEmpty();
+    return gateway.await(() -> opener.isDone() && metadataWriteBack.dirtyPartitions().isEmpty());
   }
 
   /** Stops retrying the flushes of released files, and logs the files that remain unflushed. */
   public void giveUp() {
-    files.logUnflushed();
-    metadataWriteBack.close();
-    writeBack.close(files.all());
-    recovery.close();
+    gateway.run(
+        () -> {
+          files.logUnflushed();
+          metadataWriteBack.close();
+          writeBack.close(files.all());
+          recovery.close();
+        });
+  }
+
+  private <T> CompletionStage<Result<T>> onInode(
+      long inode, Supplier<CompletionStage<Result<T>>> call) {
+    return gateway.call(() -> refusals.onInode(inode, call));
+  }
+
+  private <T> CompletionStage<Result<T>> onHandle(
+      long handle, Supplier<CompletionStage<Result<T>>> call) {
+    return gateway.call(() -> refusals.onHandle(handle, call));
   }
 
   private <T> CompletionStage<Result<T>> once(
@@ -503,37 +543,44 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
-    return refusals.onInode(parent, () -> attributes.lookup(parent, name));
+    return onInode(parent, () -> attributes.lookup(parent, name));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> getAttributes(long inode) {
-    return refusals.onInode(inode, () -> attributes.get(inode));
+    return onInode(inode, () -> attributes.get(inode));
   }
 
   @Override
   public CompletionStage<Result<DirectoryPage>> readDirectory(
       long inode, long afterCookie, int maxEntries) {
-    CompletionStage<Result<DirectoryPage>> page =
-        refusals.onInode(inode, () -> names.readDirectory(inode, afterCookie, maxEntries));
-    return afterCookie > 0 ? page : page.whenComplete((first, failure) -> prefetch.listed(inode));
+    return gateway.call(
+        () -> {
+          CompletionStage<Result<DirectoryPage>> page =
+              refusals.onInode(inode, () -> names.readDirectory(inode, afterCookie, maxEntries));
+          return afterCookie > 0
+              ? page
+              : page.whenComplete((first, failure) -> prefetch.listed(inode));
+        });
   }
 
   @Override
   public CompletionStage<Result<byte[]>> readLink(long inode) {
-    return reads.readInode(inode, r -> new VolumeCommand.ReadLink(inode, r));
+    return gateway.call(() -> reads.readInode(inode, r -> new VolumeCommand.ReadLink(inode, r)));
   }
 
   @Override
   public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {
-    return holder.misses(inode, name, isAcl(name))
-        ? CompletableFuture.completedFuture(Result.failed(Errno.ENODATA))
-        : reads.readInode(inode, r -> new VolumeCommand.GetXattr(inode, name, r));
+    return gateway.call(
+        () ->
+            holder.misses(inode, name, isAcl(name))
+                ? CompletableFuture.completedFuture(Result.failed(Errno.ENODATA))
+                : reads.readInode(inode, r -> new VolumeCommand.GetXattr(inode, name, r)));
   }
 
   @Override
   public CompletionStage<Result<List<Name>>> listXattrs(long inode) {
-    return reads.readInode(inode, r -> new VolumeCommand.ListXattrs(inode, r));
+    return gateway.call(() -> reads.readInode(inode, r -> new VolumeCommand.ListXattrs(inode, r)));
   }
 
   // ---- changes of the namespace
@@ -541,13 +588,16 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> setXattr(
       long inode, Name name, byte[] value, XattrMode mode) {
-    if (isAcl(name) && cluster.view().protocol() < Protocol.ACLS) {
-      return CompletableFuture.completedFuture(
-          Result.failed(
-              Errno.EOPNOTSUPP,
-              "access control lists need a cluster whose nodes all run this version"));
-    }
-    return once(inode, r -> new VolumeCommand.SetXattr(inode, name, value, mode, r));
+    return gateway.call(
+        () -> {
+          if (isAcl(name) && cluster.view().protocol() < Protocol.ACLS) {
+            return CompletableFuture.completedFuture(
+                Result.failed(
+                    Errno.EOPNOTSUPP,
+                    "access control lists need a cluster whose nodes all run this version"));
+          }
+          return once(inode, r -> new VolumeCommand.SetXattr(inode, name, value, mode, r));
+        });
   }
 
   /** ACLs are the only extended attributes that MRCs interpret. */
@@ -557,52 +607,55 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> removeXattr(long inode, Name name) {
-    return once(inode, r -> new VolumeCommand.RemoveXattr(inode, name, r));
+    return gateway.call(() -> once(inode, r -> new VolumeCommand.RemoveXattr(inode, name, r)));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeNode(
       long parent, Name name, int mode, int rdev, Caller caller) {
-    return changes.makeNode(parent, name, mode, rdev, caller);
+    return gateway.call(() -> changes.makeNode(parent, name, mode, rdev, caller));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeDirectory(
       long parent, Name name, int mode, Caller caller) {
-    return changes.makeDirectory(parent, name, mode, caller);
+    return gateway.call(() -> changes.makeDirectory(parent, name, mode, caller));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeSymlink(
       long parent, Name name, byte[] target, Caller caller) {
-    return changes.makeSymlink(parent, name, target, caller);
+    return gateway.call(() -> changes.makeSymlink(parent, name, target, caller));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> link(long inode, long newParent, Name newName) {
-    return attributes.overlaid(() -> changes.link(inode, newParent, newName));
+    return gateway.call(() -> attributes.overlaid(() -> changes.link(inode, newParent, newName)));
   }
 
   @Override
   public CompletionStage<Result<Done>> unlink(long parent, Name name) {
-    // The MRC deletes a closed file faster.
-    return changes.unlink(parent, name, () -> opener.flushCloses(parent));
+    return gateway.call(
+        () -> {
+          // The MRC deletes a closed file faster.
+          return changes.unlink(parent, name, () -> opener.flushCloses(parent));
+        });
   }
 
   @Override
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
-    return changes.removeDirectory(parent, name);
+    return gateway.call(() -> changes.removeDirectory(parent, name));
   }
 
   @Override
   public CompletionStage<Result<Done>> rename(
       long parent, Name name, long newParent, Name newName, RenameMode mode) {
-    return names.rename(parent, name, newParent, newName, mode);
+    return gateway.call(() -> names.rename(parent, name, newParent, newName, mode));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
-    return attributes.set(inode, change, Memo.ofCall());
+    return gateway.call(() -> attributes.set(inode, change, Memo.ofCall()));
   }
 
   // ---- replica counts
@@ -612,17 +665,21 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * recorded.
    */
   public CompletionStage<Result<Done>> prepareReplicas(int copies) {
-    Optional<VolumeRecord> known = cluster.view().volume(volume);
-    if (copies == 1 || known.isEmpty()) {
-      return CompletableFuture.completedFuture(Result.ok(Done.DONE));
-    }
-    if (cluster.view().protocol() < Protocol.MOVES) {
-      return CompletableFuture.completedFuture(
-          Result.failed(
-              Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe"));
-    }
-    int width = known.get().policy().striping().width();
-    return cluster.askDirectory(r -> new DirectoryCommand.MakeSets(copies, width, r));
+    return gateway.call(
+        () -> {
+          Optional<VolumeRecord> known = cluster.view().volume(volume);
+          if (copies == 1 || known.isEmpty()) {
+            return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+          }
+          if (cluster.view().protocol() < Protocol.MOVES) {
+            return CompletableFuture.completedFuture(
+                Result.failed(
+                    Errno.EOPNOTSUPP,
+                    "some of the registered nodes run an earlier version of Troupe"));
+          }
+          int width = known.get().policy().striping().width();
+          return cluster.askDirectory(r -> new DirectoryCommand.MakeSets(copies, width, r));
+        });
   }
 
   /**
@@ -631,7 +688,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * on a call.
    */
   public CompletionStage<Result<ReplicasStatus>> setReplicas(long inode, int copies) {
-    return mrc.ask(new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r));
+    return gateway.call(
+        () -> mrc.ask(new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r)));
   }
 
   /**
@@ -661,17 +719,20 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<OpenedFile>> create(
       long parent, Name name, int mode, Caller caller, boolean exclusive, boolean truncate) {
-    return name.equals(Name.NONE) && cluster.view().protocol() < Protocol.UNNAMED_FILES
-        ? CompletableFuture.completedFuture(
-            Result.failed(
-                Errno.EOPNOTSUPP,
-                "files without a name need a cluster whose nodes all run this version"))
-        : opened(opener.create(parent, name, mode, caller, exclusive, truncate, Memo.ofCall()));
+    return gateway.call(
+        () ->
+            name.equals(Name.NONE) && cluster.view().protocol() < Protocol.UNNAMED_FILES
+                ? CompletableFuture.completedFuture(
+                    Result.failed(
+                        Errno.EOPNOTSUPP,
+                        "files without a name need a cluster whose nodes all run this version"))
+                : opened(
+                    opener.create(parent, name, mode, caller, exclusive, truncate, Memo.ofCall())));
   }
 
   @Override
   public CompletionStage<Result<OpenedFile>> open(long inode, boolean truncate) {
-    return refusals.onInode(
+    return onInode(
         inode,
         () ->
             opened(
@@ -687,18 +748,21 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> release(long handle) {
-    OpenInode open = files.ofHandle(handle);
-    speculativeFileOpener.forget(handle);
-    refusals.released(handle);
-    CompletionStage<Result<Done>> released = opener.release(handle);
-    return open == null
-        ? released
-        : released.thenApply(
-            r -> {
-              quotaVoucherClient.returnSpare(open, true);
-              closed(open.file().inode());
-              return r;
-            });
+    return gateway.call(
+        () -> {
+          OpenInode open = files.ofHandle(handle);
+          speculativeFileOpener.forget(handle);
+          refusals.released(handle);
+          CompletionStage<Result<Done>> released = opener.release(handle);
+          return open == null
+              ? released
+              : released.thenApply(
+                  r -> {
+                    quotaVoucherClient.returnSpare(open, true);
+                    closed(open.file().inode());
+                    return r;
+                  });
+        });
   }
 
   /** Reports the last close at once if other clients may want the file's locks. */
@@ -715,18 +779,21 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** Handles a notification from the cluster. */
   public void heard(SessionEvent event) {
-    switch (event) {
-      case SessionEvent.LocksWanted(FileId file) -> locks.heard(file.inode());
-      case SessionEvent.Recalled(PartitionId partition, Recall recall) ->
-          holder.recalled(partition, recall);
-      case SessionEvent.FileGone(FileId file) -> LOG.info("file={} event=gone", file);
-    }
+    gateway.run(
+        () -> {
+          switch (event) {
+            case SessionEvent.LocksWanted(FileId file) -> locks.heard(file.inode());
+            case SessionEvent.Recalled(PartitionId partition, Recall recall) ->
+                holder.recalled(partition, recall);
+            case SessionEvent.FileGone(FileId file) -> LOG.info("file={} event=gone", file);
+          }
+        });
   }
 
   @Override
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
     Memo memo = Memo.ofCall();
-    return refusals.onInode(
+    return onInode(
         inode, () -> fence.guardInode(inode, () -> opener.truncate(inode, sizeBytes, memo)));
   }
 
@@ -735,7 +802,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> read(
       long handle, long offset, MemorySegment destination) {
-    return refusals.onHandle(
+    return onHandle(
         handle,
         () ->
             coherence.afterRevalidation(
@@ -756,7 +823,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> write(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return refusals.onHandle(
+    return onHandle(
         handle,
         () ->
             coherence.coherentWrite(
@@ -766,7 +833,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> writeThrough(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return refusals.onHandle(
+    return onHandle(
         handle,
         () ->
             coherence.coherentWrite(
@@ -777,7 +844,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public CompletionStage<Result<Long>> append(
       long handle, MemorySegment source, boolean clearPrivileges) {
     Memo memo = Memo.ofCall();
-    return refusals.onHandle(
+    return onHandle(
         handle,
         () ->
             coherence.thenReportSize(
@@ -789,7 +856,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> allocate(
       long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges) {
-    return refusals.onHandle(
+    return onHandle(
         handle,
         () ->
             coherence.thenReportSize(
@@ -802,7 +869,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> punch(
       long handle, long offset, long length, boolean clearPrivileges) {
-    return refusals.onHandle(
+    return onHandle(
         handle,
         () ->
             coherence.thenReportSize(
@@ -814,45 +881,52 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Long>> copy(
       long from, long fromOffset, long to, long toOffset, long length) {
-    // An OSD's copy has no deadline within the lease, so the caller copies a locked file itself.
-    return fence.applies(from) || fence.applies(to)
-        ? CompletableFuture.completedFuture(Result.failed(Errno.EOPNOTSUPP))
-        : copies.copy(from, fromOffset, to, toOffset, length);
+    return gateway.call(
+        () -> {
+          // An OSD's copy has no deadline within the lease, so the caller copies a locked file
+          // itself.
+          return fence.applies(from) || fence.applies(to)
+              ? CompletableFuture.completedFuture(Result.failed(Errno.EOPNOTSUPP))
+              : copies.copy(from, fromOffset, to, toOffset, length);
+        });
   }
 
   @Override
   public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
-    return refusals.onHandle(
+    return onHandle(
         handle, () -> coherence.afterRevalidation(handle, () -> calls.seek(handle, offset, hole)));
   }
 
   @Override
   public CompletionStage<Result<Long>> allocatedBytes(Attributes file) {
-    FileId id = new FileId(volume, file.inode());
-    OpenInode open = files.ofInode(file.inode());
-    return open != null && open.content().hasBufferedWrites()
-        ? CompletableFuture.completedFuture(
-            Result.failed(Errno.EAGAIN, "the OSDs do not have all writes yet"))
-        : space.allocatedBytes(id, file);
+    return gateway.call(
+        () -> {
+          FileId id = new FileId(volume, file.inode());
+          OpenInode open = files.ofInode(file.inode());
+          return open != null && open.content().hasBufferedWrites()
+              ? CompletableFuture.completedFuture(
+                  Result.failed(Errno.EAGAIN, "the OSDs do not have all writes yet"))
+              : space.allocatedBytes(id, file);
+        });
   }
 
   @Override
   public CompletionStage<Result<Done>> flush(long handle) {
-    return calls.flush(handle).thenApply(r -> refusals.closed(handle, r));
+    return gateway.call(() -> calls.flush(handle).thenApply(r -> refusals.closed(handle, r)));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return syncFile(handle, FlushLevel.FSYNC);
+    return gateway.call(() -> syncFile(handle, FlushLevel.FSYNC));
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
-    return syncFile(handle, FlushLevel.DATASYNC);
+    return gateway.call(() -> syncFile(handle, FlushLevel.DATASYNC));
   }
 
   private CompletionStage<Result<Done>> syncFile(long handle, FlushLevel level) {
-    Memo memo = Memo.ofCall(); // the fence may continue on another thread
+    Memo memo = Memo.ofCall(); // the fence may continue in a later message
     return fence
         .guardHandle(handle, () -> calls.fsync(handle, level, memo))
         .thenApply(r -> refusals.fileSynced(handle, r));
@@ -860,36 +934,41 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> fsyncDirectory(long inode) {
-    PartitionId partition = PartitionId.ofInode(volume, inode);
-    return metadataWriteBack
-        .flushAndSync(partition.number())
-        .thenCompose(
-            result ->
-                result.equals(Result.ok(false))
-                    ? mrc.sync(partition)
-                    : CompletableFuture.completedFuture(result.map(isSynced -> Done.DONE)))
-        .thenApply(
-            r ->
-                flush.takeLoss(new FileId(volume, inode))
-                    ? RefusedChangeTracker.<Done>error(inode)
-                    : r)
-        .thenApply(r -> refusals.inodeSynced(inode, r));
+    return gateway.call(
+        () -> {
+          PartitionId partition = PartitionId.ofInode(volume, inode);
+          return metadataWriteBack
+              .flushAndSync(partition.number())
+              .thenCompose(
+                  result ->
+                      result.equals(Result.ok(false))
+                          ? mrc.sync(partition)
+                          : CompletableFuture.completedFuture(result.map(isSynced -> Done.DONE)))
+              .thenApply(
+                  r ->
+                      flush.takeLoss(new FileId(volume, inode))
+                          ? RefusedChangeTracker.<Done>error(inode)
+                          : r)
+              .thenApply(r -> refusals.inodeSynced(inode, r));
+        });
   }
 
   @Override
   public CompletionStage<Result<Done>> sync() {
-    return calls
-        .sync()
-        .thenCompose(
-            content ->
-                partitionBroadcaster
-                    .askAll(mrc::sync)
-                    .thenApply(
-                        all ->
-                            content instanceof Result.Ok<Done>
-                                ? all.map(synced -> Done.DONE)
-                                : content))
-        .thenApply(refusals::volumeSynced);
+    return gateway.call(
+        () ->
+            calls
+                .sync()
+                .thenCompose(
+                    content ->
+                        partitionBroadcaster
+                            .askAll(mrc::sync)
+                            .thenApply(
+                                all ->
+                                    content instanceof Result.Ok<Done>
+                                        ? all.map(synced -> Done.DONE)
+                                        : content))
+                .thenApply(refusals::volumeSynced));
   }
 
   /**
@@ -898,10 +977,13 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * the opens to a restarted MRC.
    */
   public void report() {
-    BackgroundTaskGuard.run("opens", opener.openTracker()::tick);
-    BackgroundTaskGuard.run("locks", locks::tick);
-    BackgroundTaskGuard.run("flush", () -> calls.report(clock.localInstant()));
-    fence.forgetClosed();
+    gateway.run(
+        () -> {
+          BackgroundTaskGuard.run("opens", opener.openTracker()::tick);
+          BackgroundTaskGuard.run("locks", locks::tick);
+          BackgroundTaskGuard.run("flush", () -> calls.report(clock.localInstant()));
+          fence.forgetClosed();
+        });
   }
 
   // ---- about the volume
@@ -913,16 +995,16 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<VolumeStatistics>> statistics(long inode) {
-    return volumeUsageCollector.statistics(() -> attributes.get(inode));
+    return gateway.call(() -> volumeUsageCollector.statistics(() -> attributes.get(inode)));
   }
 
   @Override
   public CompletionStage<Result<String>> describe(long inode) {
-    return new InodeInfoFormatter(cluster, mrc, volume).describe(inode);
+    return gateway.call(() -> new InodeInfoFormatter(cluster, mrc, volume).describe(inode));
   }
 
   @Override
   public CompletionStage<Result<CheckedContent>> check(long inode) {
-    return fileScrubClient.check(inode);
+    return gateway.call(() -> fileScrubClient.check(inode));
   }
 }

@@ -95,8 +95,12 @@ record VolumeTakeover(
 
   @Override
   public void begin() {
-    recover(OptionalLong.empty()).toCompletableFuture().join().orThrow();
-    inBatches(recovery.inodes(), this::resumeClosedFile).toCompletableFuture().join();
+    mrc.mailbox().call(() -> recover(OptionalLong.empty())).toCompletableFuture().join().orThrow();
+    mrc.mailbox()
+        .call(
+            () -> inBatches(recovery.inodes(), this::resumeClosedFile).thenApply(all -> Done.DONE))
+        .toCompletableFuture()
+        .join();
   }
 
   /** Reads the journals of dead processes, and sends their data before the names and sizes. */
@@ -186,20 +190,29 @@ record VolumeTakeover(
 
   @Override
   public void logUnsyncedIn(UnsyncedLog log, List<Inherited> handles) {
-    flusher.logUnsyncedIn(log, volume, Set.copyOf(handles.stream().map(Inherited::inode).toList()));
+    Set<Long> inodes = Set.copyOf(handles.stream().map(Inherited::inode).toList());
+    mrc.mailbox().run(() -> flusher.logUnsyncedIn(log, volume, inodes));
   }
 
   @Override
   public CompletionStage<Result<Done>> flushBuffers() {
-    return FileFlusher.allOf(
-            files.all().stream().map(open -> flusher.flush(open, FlushLevel.CLOSE)).toList())
-        .thenCompose(
-            data ->
-                partitionBroadcaster
-                    .askAll(mrc::sync)
-                    .thenApply(
-                        metadata -> metadata instanceof Result.Failed<?> f ? f.<Done>as() : data))
-        .whenComplete((result, failure) -> logRefusals());
+    return mrc.mailbox()
+        .call(
+            () ->
+                FileFlusher.allOf(
+                        files.all().stream()
+                            .map(open -> flusher.flush(open, FlushLevel.CLOSE))
+                            .toList())
+                    .thenCompose(
+                        data ->
+                            partitionBroadcaster
+                                .askAll(mrc::sync)
+                                .thenApply(
+                                    metadata ->
+                                        metadata instanceof Result.Failed<?> f
+                                            ? f.<Done>as()
+                                            : data))
+                    .whenComplete((result, failure) -> logRefusals()));
   }
 
   private void logRefusals() {
@@ -227,14 +240,17 @@ record VolumeTakeover(
   /** {@link #takeOver} without blocking, so that a single-threaded simulator can run it. */
   CompletionStage<Result<List<Long>>> takeOverAsync(
       Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held) {
-    return resumeSession(dead, held)
-        .thenCompose(verified -> recover(OptionalLong.of(dead.holder())))
-        .thenCompose(
-            recovered ->
-                recovered instanceof Result.Failed<Done> f
-                    ? CompletableFuture.completedFuture(f.as())
-                    : inherit(dead, handles, held)
-                        .thenApply(done -> Result.ok(lostHandles(handles))));
+    return mrc.mailbox()
+        .call(
+            () ->
+                resumeSession(dead, held)
+                    .thenCompose(verified -> recover(OptionalLong.of(dead.holder())))
+                    .thenCompose(
+                        recovered ->
+                            recovered instanceof Result.Failed<Done> f
+                                ? CompletableFuture.completedFuture(f.as())
+                                : inherit(dead, handles, held)
+                                    .thenApply(done -> Result.ok(lostHandles(handles)))));
   }
 
   private CompletionStage<?> inherit(

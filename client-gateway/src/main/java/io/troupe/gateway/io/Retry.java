@@ -2,6 +2,7 @@ package io.troupe.gateway.io;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.gateway.actor.GatewayMailbox;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
@@ -108,6 +109,11 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
       next = next.compareTo(MAX_DELAY.dividedBy(2)) > 0 ? MAX_DELAY : next.multipliedBy(2);
       timer.after(delay, action);
     }
+  }
+
+  /** Returns the same policy with retries that run in a gateway actor. */
+  public Retry in(GatewayMailbox mailbox) {
+    return new Retry(new GatewayTimer(timer, mailbox), limit, longest, isHard);
   }
 
   public Tries begin() {

@@ -9,6 +9,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectPosition;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.TransferResult;
+import io.troupe.gateway.actor.GatewayMailbox;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +34,11 @@ public final class StripedIo {
     return new StripedIo(objects.withFilter(filter));
   }
 
+  /** Returns a new instance whose retries and replies run in a gateway actor. */
+  public StripedIo in(GatewayMailbox mailbox) {
+    return new StripedIo(objects.in(mailbox));
+  }
+
   /** See {@link ObjectIo#isAlive}. */
   public boolean isAlive(OsdId osd) {
     return objects.isAlive(osd);
@@ -43,10 +49,15 @@ public final class StripedIo {
     /**
      * Called just after a request is sent.
      *
-     * @param memory the request's data, valid for the duration of this call
+     * @param memory the request's data, valid until {@link #dataReleased} completes
      * @return a callback for the reply
      */
     Consumer<Result<TransferResult>> onSent(OsdId osd, ObjectRequest request, MemorySegment memory);
+
+    /** Completes when the observer has finished with the data of the latest {@link #onSent}. */
+    default CompletionStage<?> dataReleased() {
+      return CompletableFuture.completedFuture(true);
+    }
   }
 
   /** Transfers the whole segment; the first failure in the order of the range is the outcome. */
@@ -174,8 +185,9 @@ public final class StripedIo {
       OsdId osd, ObjectRequest request, MemorySegment memory, PartObserver observer) {
     CompletionStage<Result<TransferResult>> answer = objects.transfer(osd, request, memory);
     Consumer<Result<TransferResult>> then = observer.onSent(osd, request, memory);
-    return answer.thenApply(
-        result -> {
+    return answer.thenCombine(
+        observer.dataReleased(),
+        (result, released) -> {
           then.accept(result);
           return result;
         });

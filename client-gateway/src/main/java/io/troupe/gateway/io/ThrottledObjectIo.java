@@ -7,6 +7,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.TransferResult;
+import io.troupe.gateway.actor.GatewayMailbox;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -58,6 +59,12 @@ public final class ThrottledObjectIo {
   /** Returns a new instance whose attempts pass through a filter. */
   ThrottledObjectIo withFilter(UnaryOperator<ObjectIo> filter) {
     return new ThrottledObjectIo(filter.apply(delegate), retry, fileDataLocator);
+  }
+
+  /** See {@link StripedIo#in}. */
+  ThrottledObjectIo in(GatewayMailbox mailbox) {
+    return new ThrottledObjectIo(
+        new GatewayObjectIo(delegate, mailbox, retry.timer()), retry.in(mailbox), fileDataLocator);
   }
 
   private record Key(FileId file, OsdId osd) {}

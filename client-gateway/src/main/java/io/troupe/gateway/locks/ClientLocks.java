@@ -124,9 +124,9 @@ public final class ClientLocks {
     if (isShared) {
       requestShared(w);
     } else {
-      claim(w);
+      port.mailbox().run(() -> claim(w));
     }
-    return w.result();
+    return port.mailbox().pipeOut(w.result());
   }
 
   /** Whether others lock the file, too. */
@@ -333,6 +333,12 @@ public final class ClientLocks {
    * writes first if the update may let other clients acquire a released or downgraded lock.
    */
   private void pump(long inode) {
+    if (isShared(inode)) {
+      port.mailbox().run(() -> sendNextUpdate(inode));
+    }
+  }
+
+  private void sendNextUpdate(long inode) {
     Optional<SharedFileLockState.Update> next;
     SharedFileLockState<PendingLockRequest> file;
     synchronized (this) {
@@ -549,7 +555,7 @@ public final class ClientLocks {
           }
         });
     pump(inode);
-    return done.thenApply(r -> r.map(x -> Done.DONE));
+    return port.mailbox().pipeOut(done.thenApply(r -> r.map(x -> Done.DONE)));
   }
 
   /** The placeholder for an unlock request. */
@@ -583,6 +589,10 @@ public final class ClientLocks {
 
   /** Returns a lock that conflicts with the wanted one, if there is any. */
   public CompletionStage<Result<Optional<Lock>>> conflict(long inode, Lock wanted) {
+    return port.mailbox().call(() -> findConflict(inode, wanted));
+  }
+
+  private CompletionStage<Result<Optional<Lock>>> findConflict(long inode, Lock wanted) {
     if (isShared(inode)) {
       heard(inode); // a restarted MRC may not know this client
       return find(inode, wanted);

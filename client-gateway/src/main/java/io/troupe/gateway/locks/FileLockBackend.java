@@ -6,6 +6,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockWish;
 import io.troupe.actors.locks.LocksTold;
+import io.troupe.gateway.actor.GatewayMailbox;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -57,6 +58,11 @@ public interface FileLockBackend {
    * @return whether other clients may have locked the file until now; ENOLCK if they still do
    */
   CompletionStage<Result<Boolean>> claim(long inode, long number);
+
+  /** Returns the actor that must make all calls except {@link #isOpen} and {@link #isLost}. */
+  default GatewayMailbox mailbox() {
+    return GatewayMailbox.NONE;
+  }
 
   /** Programs have lost these locks. Called under the monitor of the locks. */
   default void onLocksLost(long inode, List<Lock> locks) {}

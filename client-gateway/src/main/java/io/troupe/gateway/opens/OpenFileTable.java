@@ -6,6 +6,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.FileDescription;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.succession.Memo;
 import java.time.Duration;
@@ -56,6 +57,7 @@ public final class OpenFileTable {
   }
 
   private final BiFunction<FileId, FileDescription, OpenInode> inodeFactory;
+  private final GatewayMailbox mailbox;
   private final Map<Long, OpenInode> byInode = new ConcurrentHashMap<>();
   private final Map<Long, Handle> byHandle = new ConcurrentHashMap<>();
   private final AtomicLong nextHandle = new AtomicLong(1);
@@ -67,7 +69,9 @@ public final class OpenFileTable {
    *
    * @param inodeFactory creates the state of a file at its first open
    */
-  public OpenFileTable(BiFunction<FileId, FileDescription, OpenInode> inodeFactory) {
+  public OpenFileTable(
+      BiFunction<FileId, FileDescription, OpenInode> inodeFactory, GatewayMailbox mailbox) {
+    this.mailbox = mailbox;
     this.inodeFactory = inodeFactory;
   }
 
@@ -96,7 +100,7 @@ public final class OpenFileTable {
       known.reportedLosses = losses;
     }
     if (isUnreported) {
-      memo.afterwards(() -> lossesReported(known, losses, clearsError));
+      memo.afterwards(() -> mailbox.run(() -> lossesReported(known, losses, clearsError)));
     }
     return isUnreported && flushed instanceof Result.Ok<Done>
         ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + known.file.file())

@@ -8,6 +8,7 @@ import io.troupe.actors.stream.ObjectBatch;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.TransferResult;
 import io.troupe.actors.volume.FileDescription;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.io.BatchingIo;
@@ -38,7 +39,8 @@ public record SmallFilePrefetcher(
     OpenFileTable openFileTable,
     Holder holder,
     StripedIo io,
-    Timer timer) {
+    Timer timer,
+    GatewayMailbox mailbox) {
   /** A read that has waited this long for a batch sends its own request. */
   private static final Duration FETCH_TIMEOUT = Duration.ofMillis(500);
 
@@ -72,7 +74,10 @@ public record SmallFilePrefetcher(
                     : direct.get());
   }
 
-  /** Returns the whole content if it has arrived and is current; that counts as a read. */
+  /**
+   * Returns the whole content if it has arrived and is current; that counts as a read. Any thread
+   * may call this.
+   */
   public Optional<MemorySegment> fetched(long handle) {
     Optional<SpeculativeOpen> spare = opens.ofHandle(handle);
     Optional<MemorySegment> content =
@@ -80,7 +85,13 @@ public record SmallFilePrefetcher(
             .flatMap(SpeculativeOpen::content)
             .flatMap(fetch -> fetch.getNow(Optional.empty()))
             .filter(arrived -> isCurrent(handle, spare.orElseThrow()));
-    content.ifPresent(read -> fetchGroups(opens.likelyReadAfter(spare.orElseThrow().group)));
+    if (content.isPresent()) {
+      SpeculativeOpenBatch group = spare.orElseThrow().group;
+      opens.recordRead();
+      if (!group.isRead) {
+        mailbox.execute(() -> fetchGroups(opens.likelyReadAfter(group)));
+      }
+    }
     return content.map(MemorySegment::asReadOnly);
   }
 
@@ -99,7 +110,7 @@ public record SmallFilePrefetcher(
   private boolean isCurrent(long handle, SpeculativeOpen spare) {
     OpenInode open = openFileTable.ofHandle(handle);
     return open != null
-        && open.isClean()
+        && open.content().isClean()
         && open.content().writesDone() == 0
         && spare.current(holder).isPresent();
   }

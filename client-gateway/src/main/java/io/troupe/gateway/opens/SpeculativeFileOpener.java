@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -53,13 +54,13 @@ public final class SpeculativeFileOpener {
   private final Map<Long, SpeculativeOpen> byInode = new HashMap<>();
 
   /** Spare opens that programs have taken. They may still have prefetched content. */
-  private final Map<Long, SpeculativeOpen> byHandle = new HashMap<>();
+  private final Map<Long, SpeculativeOpen> byHandle = new ConcurrentHashMap<>();
 
   /** The newest group of each directory, until it expires. */
   private final Map<Long, SpeculativeOpenBatch> byDirectory = new HashMap<>();
 
   private long scansUntilNanos;
-  private long readsUntilNanos;
+  private volatile long readsUntilNanos;
 
   /**
    * Starts without spare opens.
@@ -213,9 +214,14 @@ public final class SpeculativeFileOpener {
     timer.after(SPARE_LIFETIME, () -> expire(group));
   }
 
+  /** Any thread may call this. */
+  void recordRead() {
+    readsUntilNanos = timer.nanos() + SCAN_GAP_NANOS;
+  }
+
   /** At the first read in a group, returns the groups of its subdirectories; later none. */
   synchronized List<SpeculativeOpenBatch> likelyReadAfter(SpeculativeOpenBatch group) {
-    readsUntilNanos = timer.nanos() + SCAN_GAP_NANOS;
+    recordRead();
     if (group.isRead) {
       return List.of();
     }
@@ -263,8 +269,11 @@ public final class SpeculativeFileOpener {
     return opened;
   }
 
-  /** The spare open that a handle was made of, until the handle is released. */
-  synchronized Optional<SpeculativeOpen> ofHandle(long handle) {
+  /**
+   * The spare open that a handle was made of, until the handle is released. Any thread may call
+   * this.
+   */
+  Optional<SpeculativeOpen> ofHandle(long handle) {
     return Optional.ofNullable(byHandle.get(handle));
   }
 

@@ -17,7 +17,7 @@ final class SpeculativeOpenBatch {
   // Under the lock of SpeculativeFileOpener: whether a program has opened, and read, one of the
   // files.
   boolean isOpened;
-  boolean isRead;
+  volatile boolean isRead;
 
   /** Whether the content was prefetched for the sake of a parent directory. */
   boolean isFetchedAhead;

@@ -16,6 +16,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.actor.GatewayMailbox;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -106,6 +107,11 @@ public interface ClusterPort {
   DirectoryView view();
 
   CompletionStage<DirectoryView> refresh();
+
+  /** Returns the mailbox of the actor in which this port's replies complete. */
+  default GatewayMailbox mailbox() {
+    return GatewayMailbox.NONE;
+  }
 
   /**
    * Returns an immediate failure if the partition is known to be unreachable. For a removed volume

@@ -16,6 +16,7 @@ import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.succession.Memo;
@@ -100,7 +101,7 @@ public final class Mrc {
         retry,
         () -> durability,
         new OperationIdAllocator(UUID.randomUUID()),
-        new MrcIncarnationCache(cluster, retry.timer()),
+        new MrcIncarnationCache(retry.timer()),
         Optional.empty(),
         Optional::empty,
         new WriteBackDependency.OnPartition());
@@ -118,7 +119,7 @@ public final class Mrc {
         retry,
         () -> durability,
         new OperationIdAllocator(UUID.randomUUID()),
-        new MrcIncarnationCache(cluster, retry.timer()),
+        new MrcIncarnationCache(retry.timer()),
         Optional.of(
             new BoundedStalenessReader(
                 cluster, retry, staleness, ThreadLocalRandom.current().nextInt(1 << 16))),
@@ -152,6 +153,24 @@ public final class Mrc {
         relaxed,
         () -> who.areTaken() ? taking : Optional.empty(),
         dependency);
+  }
+
+  /** Returns a view whose retries and replies run in a gateway actor. */
+  public Mrc in(GatewayMailbox mailbox) {
+    return new Mrc(
+        new GatewayClusterPort(cluster, mailbox),
+        retry.in(mailbox),
+        durability,
+        changes,
+        incarnations,
+        relaxed,
+        holder,
+        dependency);
+  }
+
+  /** Returns the mailbox of the actor in which the replies complete. */
+  public GatewayMailbox mailbox() {
+    return cluster.mailbox();
   }
 
   /** Returns a view whose changes are acknowledged only when the MRC has synced them. */
@@ -213,14 +232,16 @@ public final class Mrc {
 
   /** Returns the serving incarnation of a Volume. Makes one attempt, because callers retry. */
   public CompletionStage<Result<Incarnation>> incarnation(PartitionId partition) {
-    return incarnations.query(partition).thenApply(r -> r.map(MrcIncarnationCache.Reply::reported));
+    return incarnations
+        .query(cluster, partition)
+        .thenApply(r -> r.map(MrcIncarnationCache.Reply::reported));
   }
 
   /** Reads from the namespace at the client's consistency level. */
   public <T> CompletionStage<Result<T>> read(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand.Read> command) {
     return relaxed.isPresent()
-        ? relaxed.get().ask(partition, command)
+        ? mailbox().pipeIn(relaxed.get().ask(partition, command))
         : ask(partition, command::apply);
   }
 
@@ -284,12 +305,17 @@ public final class Mrc {
     return ask(partition, VolumeCommand.Sync::new);
   }
 
-  /** Sends an idempotent request, with retries. */
+  /** Sends an idempotent request, with retries. Any thread may call this. */
   public <T> CompletionStage<Result<T>> ask(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
-    return behindDeferred(
-        partition,
-        () -> logIfEio(partition, retry.whileUnanswered(() -> attempt(partition, command))));
+    return mailbox()
+        .call(
+            () ->
+                behindDeferred(
+                    partition,
+                    () ->
+                        logIfEio(
+                            partition, retry.whileUnanswered(() -> attempt(partition, command)))));
   }
 
   private <T> CompletionStage<Result<T>> attempt(
@@ -489,7 +515,7 @@ public final class Mrc {
               return known.isPresent()
                   ? attempt.apply(known.get())
                   : incarnations
-                      .query(partition)
+                      .query(cluster, partition)
                       .thenCompose(
                           r ->
                               r instanceof Result.Failed<MrcIncarnationCache.Reply> f
@@ -578,7 +604,7 @@ public final class Mrc {
                         result ->
                             result instanceof Result.Failed<T> f && f.errno() == Errno.EAGAIN
                                 ? incarnations
-                                    .query(file.partition())
+                                    .query(cluster, file.partition())
                                     .thenApply(
                                         mrc -> {
                                           mrcIsAlive.set(mrc instanceof Result.Ok<?>);

@@ -20,7 +20,6 @@ final class MrcIncarnationCache {
   /** After this time, clock drift may exceed the safety margin. */
   private static final Duration MAX_AGE = Duration.ofMinutes(5);
 
-  private final ClusterPort cluster;
   private final Timer timer;
   private final Map<PartitionId, Entry> known = new ConcurrentHashMap<>();
 
@@ -57,8 +56,7 @@ final class MrcIncarnationCache {
     }
   }
 
-  MrcIncarnationCache(ClusterPort cluster, Timer timer) {
-    this.cluster = cluster;
+  MrcIncarnationCache(Timer timer) {
     this.timer = timer;
   }
 
@@ -77,7 +75,7 @@ final class MrcIncarnationCache {
   record Reply(Incarnation reported, Entry entry) {}
 
   /** Queries the incarnation, without retries. */
-  CompletionStage<Result<Reply>> query(PartitionId partition) {
+  CompletionStage<Result<Reply>> query(ClusterPort cluster, PartitionId partition) {
     long sentNanos = timer.nanos();
     CompletionStage<Result<Incarnation>> answer =
         cluster.askVolume(partition, VolumeCommand.GetIncarnation::new);

@@ -21,6 +21,7 @@ import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.fs.SimTimer;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.Retry;
@@ -154,7 +155,8 @@ final class FileFlusherTest {
         FlushSafetyRules.ALL,
         new WriteReplayer(
             new StripedIo(new ThrottledObjectIo(none, retry)),
-            new WriteMemoryBudget(0, retry.limit(), retry.timer())));
+            new WriteMemoryBudget(0, retry.limit(), retry.timer()),
+            GatewayMailbox.NONE));
   }
 
   private static OpenInode open(FileFlusher by) {

@@ -7,9 +7,9 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.TransferResult;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.Timer;
-import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -48,15 +48,14 @@ final class WriteMemoryBudgetTest {
           });
 
   private void write(String name) {
-    memory.whenAvailable(file, PART, () -> written.add(name));
+    memory.whenAvailable(file, PART, GatewayMailbox.NONE, () -> written.add(name));
   }
 
   private void keep(UncommittedWrites of, int parts) {
     for (int i = 0; i < parts; i++) {
       FileId id = new FileId(new VolumeId(new UUID(0, 1)), 2);
       ObjectRequest request = new ObjectRequest(ObjectRequest.Kind.WRITE, id, i, 0, PART, 0, 1);
-      WriteMemoryBudget.Copy copy =
-          memory.copy(Optional.empty(), MemorySegment.ofArray(new byte[PART])).orElseThrow();
+      WriteMemoryBudget.Copy copy = memory.reserve(Optional.empty(), PART).orElseThrow();
       assertThat(of.add(OSD, request, copy, ATTEMPT, new TransferResult(PART, 7, 0, 1 + i)))
           .isTrue();
     }
@@ -98,7 +97,8 @@ final class WriteMemoryBudgetTest {
   @Test
   void fileWithLittleUnsyncedDataDoesNotWait() {
     keep(file, 4);
-    memory.whenAvailable(new UncommittedWrites(), PART, () -> written.add("other"));
+    memory.whenAvailable(
+        new UncommittedWrites(), PART, GatewayMailbox.NONE, () -> written.add("other"));
 
     assertThat(written).containsExactly("other");
   }
@@ -109,7 +109,7 @@ final class WriteMemoryBudgetTest {
     keep(file, 4);
     keep(healthy, 1);
     write("offline");
-    memory.whenAvailable(healthy, PART, () -> written.add("healthy"));
+    memory.whenAvailable(healthy, PART, GatewayMailbox.NONE, () -> written.add("healthy"));
     assertThat(written).isEmpty();
 
     healthy.synced(OSD, healthy.lastNumber(), 7);

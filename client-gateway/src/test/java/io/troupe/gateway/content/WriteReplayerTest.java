@@ -16,6 +16,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.TransferResult;
 import io.troupe.actors.volume.FileDescription;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
@@ -64,7 +65,8 @@ final class WriteReplayerTest {
               new ThrottledObjectIo(
                   (osd, request, bytes, patience) -> answers.apply(request),
                   new Retry(NONE, TIMEOUT))),
-          memory);
+          memory,
+          GatewayMailbox.NONE);
 
   private final OpenInode open = open();
 

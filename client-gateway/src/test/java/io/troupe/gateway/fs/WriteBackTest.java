@@ -13,6 +13,7 @@ import io.troupe.actors.stream.TransferResult;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.content.DataWriteBack;
 import io.troupe.gateway.content.FileDelegationView;
 import io.troupe.gateway.content.FileFlusher;
@@ -66,7 +67,7 @@ final class WriteBackTest {
   private final StripedIo io = new StripedIo(new ThrottledObjectIo(this::transfer, retry));
   private final Mrc mrc = new Mrc(cluster, retry, MetadataDurability.INTERVAL);
   private final WriteMemoryBudget memory = new WriteMemoryBudget(8 << 20, retry.limit(), sim);
-  private final WriteReplayer writeReplayer = new WriteReplayer(io, memory);
+  private final WriteReplayer writeReplayer = new WriteReplayer(io, memory, GatewayMailbox.NONE);
   private final FileFlusher flush =
       new FileFlusher(cluster, mrc, retry, io::isAlive, FlushSafetyRules.ALL, writeReplayer);
   private final DataWriteBack writeBack =

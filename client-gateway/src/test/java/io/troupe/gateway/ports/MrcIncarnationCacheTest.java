@@ -23,19 +23,18 @@ final class MrcIncarnationCacheTest {
 
   private final Queue<CompletableFuture<Result<Incarnation>>> asked = new ArrayDeque<>();
 
-  private final MrcIncarnationCache serving =
-      new MrcIncarnationCache(
-          new StubClusterRpcClient() {
-            @Override
-            @SuppressWarnings("unchecked") // only GetIncarnation is sent
-            public <T> CompletionStage<Result<T>> askVolume(
-                PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
-              CompletableFuture<Result<Incarnation>> answer = new CompletableFuture<>();
-              asked.add(answer);
-              return answer.thenApply(result -> (Result<T>) result);
-            }
-          },
-          new SimTimer(1));
+  private final ClusterPort cluster =
+      new StubClusterRpcClient() {
+        @Override
+        @SuppressWarnings("unchecked") // only GetIncarnation is sent
+        public <T> CompletionStage<Result<T>> askVolume(
+            PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
+          CompletableFuture<Result<Incarnation>> answer = new CompletableFuture<>();
+          asked.add(answer);
+          return answer.thenApply(result -> (Result<T>) result);
+        }
+      };
+  private final MrcIncarnationCache serving = new MrcIncarnationCache(new SimTimer(1));
 
   private static Result<Incarnation> incarnation(long number) {
     return Result.ok(new Incarnation(new Epoch(1), number));
@@ -43,8 +42,8 @@ final class MrcIncarnationCacheTest {
 
   @Test
   void queryReturnsTheReplyingIncarnationDespiteANewerOne() {
-    var first = serving.query(PARTITION).toCompletableFuture();
-    var second = serving.query(PARTITION).toCompletableFuture();
+    var first = serving.query(cluster, PARTITION).toCompletableFuture();
+    var second = serving.query(cluster, PARTITION).toCompletableFuture();
 
     asked.remove().complete(incarnation(1));
     asked.remove().complete(incarnation(2));

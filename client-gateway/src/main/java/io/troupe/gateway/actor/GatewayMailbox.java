@@ -1,0 +1,63 @@
+package io.troupe.gateway.actor;
+
+import io.troupe.actors.carry.CallerRunsThread;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/** The way into and out of a volume's {@link VolumeGatewayActor}. Thread-safe. */
+public interface GatewayMailbox extends Executor {
+  /** For a component that belongs to no volume: everything runs at once on the calling thread. */
+  GatewayMailbox NONE = Runnable::run;
+
+  /** Copying this many bytes costs about as much as leaving the actor and returning to it. */
+  int MAX_COPY_BYTES = 64 << 10;
+
+  /** Queues an event. The calling thread does not run the actor, so it may hold locks. */
+  @Override
+  void execute(Runnable event);
+
+  /** Runs an action in the actor, and at once if the caller is the actor. */
+  default void run(Runnable action) {
+    action.run();
+  }
+
+  /** Like {@link #run}, for a transport or timer thread, which may run the actor itself. */
+  default void deliver(Runnable event) {
+    event.run();
+  }
+
+  /**
+   * Starts an operation in the actor, with the caller's idempotency record. Unless the caller is
+   * the actor, the result completes outside it.
+   */
+  default <T> CompletionStage<T> call(Supplier<CompletionStage<T>> operation) {
+    return operation.get();
+  }
+
+  /** Evaluates a query in the actor and waits for the result. */
+  default <T> T await(Supplier<T> query) {
+    CompletionStage<T> result = call(() -> CompletableFuture.completedFuture(query.get()));
+    CallerRunsThread.beforeWaiting();
+    return result.toCompletableFuture().join();
+  }
+
+  /** Returns a stage that completes in the actor. Only the actor may call this. */
+  default <T> CompletionStage<T> pipeIn(CompletionStage<T> reply) {
+    return reply;
+  }
+
+  /** Returns a stage that completes outside the actor, for a caller's own code. */
+  default <T> CompletionStage<T> pipeOut(CompletionStage<T> result) {
+    return result;
+  }
+
+  /**
+   * Starts work on a buffer, such as a copy or a checksum, and delivers its result to the actor.
+   * Work on more than {@link #MAX_COPY_BYTES} runs outside the actor.
+   */
+  default <T> CompletionStage<T> offload(long bytes, Supplier<CompletionStage<T>> work) {
+    return work.get();
+  }
+}
