@@ -1,6 +1,7 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.VolumeUsage;
@@ -28,6 +29,9 @@ import java.util.stream.IntStream;
  */
 final class VolumeUsageCollector {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** Short, because a mount works without the DIR. */
+  private static final Duration VIEW_TIMEOUT = Duration.ofMillis(200);
 
   private final VolumeId volume;
   private final ClusterPort cluster;
@@ -94,7 +98,10 @@ final class VolumeUsageCollector {
 
   /** Returns the usage and free space of the whole volume. */
   private CompletionStage<Result<VolumeStatistics>> statistics() {
-    CompletionStage<Result<List<VolumeUsage>>> s = partitionBroadcaster.askAll(this::usageOf);
+    CompletionStage<Result<List<VolumeUsage>>> s =
+        partitionBroadcaster
+            .askAll(this::usageOf)
+            .thenCombine(refreshView(), (usages, refreshed) -> usages);
     return s.thenApply(
         result ->
             result.map(
@@ -112,6 +119,14 @@ final class VolumeUsageCollector {
                       free / copies,
                       usages.stream().mapToLong(VolumeUsage::inodes).sum());
                 }));
+  }
+
+  /** The cached view may be older than the caller's last write. */
+  private CompletionStage<Done> refreshView() {
+    CompletableFuture<Done> refreshed =
+        cluster.refresh().handle((view, failure) -> Done.DONE).toCompletableFuture();
+    timer.after(VIEW_TIMEOUT, () -> refreshed.complete(Done.DONE));
+    return refreshed;
   }
 
   private CompletionStage<Result<VolumeUsage>> usageOf(PartitionId partition) {

@@ -10,6 +10,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -55,6 +56,6 @@ public class StubClusterRpcClient implements ClusterPort {
 
   @Override
   public CompletionStage<DirectoryView> refresh() {
-    throw new AssertionError("the DIR is asked for its view");
+    return CompletableFuture.completedFuture(view());
   }
 }

@@ -339,6 +339,7 @@ public final class NodeRuntime implements AutoCloseable {
         data.node(),
         osd.isPresent(),
         hostsReplicatedDir || wasMember ? FOREVER : READY_TIMEOUT);
+    osd.ifPresent(o -> FreeSpaceReporter.start(system, o));
     clusterPeerStore.track(Cluster.get(system.classicSystem()));
     LOG.info(
         "node={} roles={} address={} event=started",
