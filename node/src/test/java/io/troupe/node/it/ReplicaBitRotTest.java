@@ -93,8 +93,16 @@ final class ReplicaBitRotTest {
       assertThat(osds).noneMatch(o -> o.output().contains("event=damaged"));
 
       damage(1);
-      cluster.runCommand("1 file, 4.0 MiB: all can be read", "check", "safe");
-      assertThat(replicasMatch()).isTrue();
+      // A check skips a replica that answers late, and says so.
+      List<String> reports = new ArrayList<>();
+      Eventually.holds(
+          "a check of all replicas",
+          LIMIT,
+          () -> {
+            reports.add(cluster.runCommand("1 file, 4.0 MiB: all can be read", "check", "safe"));
+            return !reports.getLast().contains("not compared");
+          });
+      assertThat(replicasMatch()).as("equal replicas after %s", reports).isTrue();
 
       try (TroupeClient one = cluster.connect();
           TroupeClient two = cluster.connect()) {
