@@ -1,7 +1,7 @@
 package io.troupe.gateway.actor;
 
 import com.typesafe.config.Config;
-import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +27,7 @@ public final class GatewayExecutorConfigurator extends ExecutorServiceConfigurat
     // The queue holds at most one task for each open volume.
     return () ->
         new ThreadPoolExecutor(
-            THREADS, THREADS, 0, TimeUnit.SECONDS, new LinkedTransferQueue<>(), threads) {
+            THREADS, THREADS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads) {
           @Override
           public void execute(Runnable actor) {
             if (!GatewayTurn.offer(actor)) {

@@ -1,6 +1,7 @@
 package io.troupe.gateway.actor;
 
 import io.troupe.actors.carry.CallerRunsThread;
+import io.troupe.gateway.succession.Memo;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -53,11 +54,16 @@ public interface GatewayMailbox extends Executor {
     return result;
   }
 
-  /**
-   * Starts work on a buffer, such as a copy or a checksum, and delivers its result to the actor.
-   * Work on more than {@link #MAX_COPY_BYTES} runs outside the actor.
-   */
-  default <T> CompletionStage<T> offload(long bytes, Supplier<CompletionStage<T>> work) {
+  /** Starts a copy or a transfer outside the actor, and delivers its result to the actor. */
+  default <T> CompletionStage<T> offload(Supplier<CompletionStage<T>> work) {
     return work.get();
+  }
+
+  /**
+   * Returns the idempotency record of the call that the actor is starting. The actor must not use
+   * {@link Memo#ofCall}, because its thread may be within another call.
+   */
+  default Memo memo() {
+    return Memo.ofCall();
   }
 }

@@ -1,19 +1,20 @@
 package io.troupe.gateway.actor;
 
-import io.troupe.gateway.succession.Memo;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One thread's run of a gateway actor. The thread processes some messages, releases the actor, and
- * then runs their effects: large copies and the callers' continuations. Effects thus run in
- * parallel with later messages, without a thread switch.
+ * then runs their effects: transfers, large copies and the callers' continuations. Effects thus run
+ * in parallel with later messages, without a thread switch.
  */
-final class GatewayTurn {
-  private static final ThreadLocal<@Nullable GatewayTurn> CURRENT = new ThreadLocal<>();
+public final class GatewayTurn {
+  private static final ThreadLocal<GatewayTurn> CURRENT = ThreadLocal.withInitial(GatewayTurn::new);
 
-  private final List<Runnable> effects = new ArrayList<>();
+  private List<Runnable> effects = new ArrayList<>();
+  private boolean isRunning;
 
   /** Whether this turn is waiting for the dispatcher to offer it an actor. */
   private boolean acceptsActor;
@@ -24,31 +25,29 @@ final class GatewayTurn {
 
   /** Processes messages, and then runs their effects. */
   static void run(Runnable messages) {
-    new GatewayTurn().complete(messages);
+    CURRENT.get().process(messages);
   }
 
   /** Sends a message, and runs the actor on this thread if it was idle. */
-  static void sendAndRun(Runnable send) {
-    if (CURRENT.get() != null) {
-      send.run();
-      return;
+  static <T> void tellAndRun(ActorRef<T> to, T message) {
+    GatewayTurn turn = CURRENT.get();
+    turn.acceptsActor = !turn.isRunning;
+    try {
+      to.tell(message);
+    } finally {
+      turn.acceptsActor = false;
     }
-    GatewayTurn turn = new GatewayTurn();
-    turn.complete(
-        () -> {
-          turn.acceptsActor = true;
-          send.run();
-          turn.acceptsActor = false;
-          if (turn.actor != null) {
-            turn.actor.run();
-          }
-        });
+    Runnable offered = turn.actor;
+    if (offered != null) {
+      turn.actor = null;
+      turn.process(offered);
+    }
   }
 
   /** Returns whether the current thread will run an actor that has just received a message. */
   static boolean offer(Runnable actor) {
     GatewayTurn turn = CURRENT.get();
-    if (turn == null || !turn.acceptsActor) {
+    if (!turn.acceptsActor) {
       return false;
     }
     turn.acceptsActor = false;
@@ -57,28 +56,33 @@ final class GatewayTurn {
   }
 
   /** Runs an effect once this thread has left the actor. The effect must not throw. */
-  static void outside(Runnable effect) {
+  public static void outside(Runnable effect) {
     GatewayTurn turn = CURRENT.get();
-    if (turn == null) {
-      effect.run();
-    } else {
+    if (turn.isRunning) {
       turn.effects.add(effect);
+    } else {
+      effect.run();
     }
   }
 
-  private void complete(Runnable messages) {
-    // The thread also works for other calls, which must not see the record of its own.
-    ScopedValue.where(Memo.OF_CALL, Memo.NONE)
-        .run(
-            () -> {
-              GatewayTurn enclosing = CURRENT.get();
-              CURRENT.set(this);
-              try {
-                messages.run();
-              } finally {
-                CURRENT.set(enclosing);
-                effects.forEach(Runnable::run);
-              }
-            });
+  private void process(Runnable messages) {
+    boolean isNested = isRunning;
+    isRunning = true;
+    try {
+      messages.run();
+    } finally {
+      isRunning = isNested;
+      if (!isNested && !effects.isEmpty()) {
+        runEffects();
+      }
+    }
+  }
+
+  private void runEffects() {
+    List<Runnable> due = effects;
+    effects = new ArrayList<>(); // an effect may begin the next turn
+    for (Runnable effect : due) {
+      effect.run();
+    }
   }
 }

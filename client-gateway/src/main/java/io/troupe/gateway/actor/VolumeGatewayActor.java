@@ -15,10 +15,14 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.ExtensibleBehavior;
 import org.apache.pekko.actor.typed.PostStop;
-import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.Signal;
+import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The actor of one open volume. Troupe's own threads run it themselves when it is idle, so that an
@@ -29,14 +33,33 @@ import org.jspecify.annotations.Nullable;
  * late call fails instead of hanging. The callers' limits on requests in flight bound the mailbox.
  */
 public final class VolumeGatewayActor implements GatewayMailbox {
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeGatewayActor.class);
   private static final String DISPATCHER = "troupe.dispatchers.gateway";
 
   private sealed interface Command extends NoSerializationVerificationNeeded {}
 
   /** A call of the FUSE bridge, the Java client or NIO. */
-  private record Call<T>(
-      Supplier<CompletionStage<T>> operation, Memo memo, CompletableFuture<T> result)
-      implements Command {}
+  private static final class Call<T> implements Command {
+    final Supplier<CompletionStage<T>> operation;
+    final Memo memo = Memo.ofCall();
+    final CompletableFuture<T> result = new CompletableFuture<>();
+
+    /** The calling thread, until it has returned the result. */
+    @Nullable Thread sender = Thread.currentThread();
+
+    Call(Supplier<CompletionStage<T>> operation) {
+      this.operation = operation;
+    }
+
+    void start() {
+      CompletableFuture<T> started = startOrFail(operation);
+      if (hasSucceeded(started) && Thread.currentThread().equals(sender)) {
+        result.complete(started.resultNow()); // no continuation can be attached yet
+      } else {
+        forward(started, result, VolumeGatewayActor::answer);
+      }
+    }
+  }
 
   /** A reply, a timeout or a notification. */
   private record Event(Runnable action) implements Command {}
@@ -53,13 +76,15 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   /** Not volatile: a thread only checks whether it has set the field itself. */
   private @Nullable Thread processingThread;
 
+  private Memo memo = Memo.NONE;
+
   private VolumeGatewayActor() {}
 
   public static VolumeGatewayActor spawn(ActorSystem<?> system) {
     VolumeGatewayActor gateway = new VolumeGatewayActor();
     gateway.self =
         system.systemActorOf(
-            gateway.behavior(),
+            gateway.new Running(),
             "gateway-" + UUID.randomUUID(),
             DispatcherSelector.fromConfig(DISPATCHER));
     return gateway;
@@ -70,46 +95,47 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     return new VolumeGatewayActor();
   }
 
-  private Behavior<Command> behavior() {
-    return Behaviors.supervise(
-            Behaviors.receive(Command.class)
-                .onAnyMessage(
-                    command -> {
-                      unprocessed.remove(command);
-                      return process(command);
-                    })
-                .onSignal(
-                    PostStop.class,
-                    signal -> {
-                      isStopped = true;
-                      drain();
-                      return Behaviors.same();
-                    })
-                .build())
-        .onFailure(SupervisorStrategy.resume()); // a restart could not restore the open files
-  }
+  /** Uses no builder or supervisor, because every system call passes through here. */
+  private final class Running extends ExtensibleBehavior<Command> {
+    @Override
+    public Behavior<Command> receive(TypedActorContext<Command> context, Command command) {
+      unprocessed.remove(command);
+      try {
+        process(command);
+      } catch (RuntimeException e) { // a restart could not restore the open files
+        LOG.error("event=gateway-event-failed", e);
+      }
+      return command instanceof Stop ? Behaviors.stopped() : Behaviors.same();
+    }
 
-  private Behavior<Command> process(Command command) {
-    processingThread = Thread.currentThread();
-    try {
-      switch (command) {
-        case Call<?> call -> start(call);
-        case Event event -> event.action().run();
-        case Stop stop -> {
-          return Behaviors.stopped();
-        }
+    @Override
+    public Behavior<Command> receiveSignal(TypedActorContext<Command> context, Signal signal) {
+      if (signal instanceof PostStop) {
+        isStopped = true;
+        drain();
       }
       return Behaviors.same();
+    }
+  }
+
+  private void process(Command command) {
+    processingThread = Thread.currentThread();
+    try {
+      if (command instanceof Call<?> call) {
+        memo = call.memo;
+        call.start();
+      } else if (command instanceof Event event) {
+        event.action().run();
+      }
     } finally {
+      memo = Memo.NONE;
       processingThread = null;
     }
   }
 
-  private static <T> void start(Call<T> call) {
-    forward(
-        call.memo().during(() -> startOrFail(call.operation())),
-        call.result(),
-        GatewayTurn::outside);
+  @Override
+  public Memo memo() {
+    return memo;
   }
 
   /** Stops the actor after the messages that it has now. */
@@ -123,7 +149,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     if (actor == null || isStopped) {
       GatewayTurn.run(this::drain);
     } else if (mayRunActor && !Thread.currentThread().isInterrupted()) {
-      GatewayTurn.sendAndRun(() -> actor.tell(command));
+      GatewayTurn.tellAndRun(actor, command);
     } else {
       actor.tell(command);
     }
@@ -134,7 +160,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
       try {
         Command next = unprocessed.poll();
         if (next != null) {
-          var unused = process(next);
+          process(next);
         }
       } finally {
         isDraining.set(false);
@@ -178,9 +204,10 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     if (isCurrent()) {
       return operation.get();
     }
-    CompletableFuture<T> result = new CompletableFuture<>();
-    send(new Call<>(operation, Memo.ofCall(), result), isRequestThread());
-    return result;
+    Call<T> call = new Call<>(operation);
+    send(call, isRequestThread());
+    call.sender = null;
+    return call.result;
   }
 
   @Override
@@ -193,23 +220,40 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   @Override
   public <T> CompletionStage<T> pipeOut(CompletionStage<T> result) {
     CompletableFuture<T> returned = new CompletableFuture<>();
-    forward(result, returned, GatewayTurn::outside);
+    forward(result, returned, VolumeGatewayActor::answer);
     return returned;
   }
 
   @Override
-  public <T> CompletionStage<T> offload(long bytes, Supplier<CompletionStage<T>> work) {
-    if (bytes <= MAX_COPY_BYTES) {
-      return pipeIn(work.get());
-    }
+  public <T> CompletionStage<T> offload(Supplier<CompletionStage<T>> work) {
     CompletableFuture<T> delivered = new CompletableFuture<>();
     GatewayTurn.outside(() -> forward(startOrFail(work), delivered, this::deliver));
     return delivered;
   }
 
   /** Turns an exception into a failed stage, because this thread may not be the caller's. */
-  private static <T> CompletionStage<T> startOrFail(Supplier<CompletionStage<T>> operation) {
-    return CompletableFuture.completedFuture(operation).thenCompose(Supplier::get);
+  private static <T> CompletableFuture<T> startOrFail(Supplier<CompletionStage<T>> operation) {
+    try {
+      return operation.get().toCompletableFuture();
+    } catch (RuntimeException | InternalError e) { // the latter from an unwritable mapped file
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private static boolean hasSucceeded(CompletableFuture<?> future) {
+    return future.isDone() && !future.isCompletedExceptionally();
+  }
+
+  /** The thread may be within another call, whose record the continuation must not see. */
+  private static void answer(Runnable continuation) {
+    GatewayTurn.outside(
+        () -> {
+          if (Memo.OF_CALL.isBound()) {
+            ScopedValue.where(Memo.OF_CALL, Memo.NONE).run(continuation);
+          } else {
+            continuation.run();
+          }
+        });
   }
 
   private static <T> void forward(CompletionStage<T> from, CompletableFuture<T> to, Executor via) {

@@ -105,7 +105,7 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
       Name name,
       MetadataWriteBack.LocalOperation operation,
       Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
-    Memo memo = Memo.ofCall();
+    Memo memo = mrc.mailbox().memo();
     var unused = forgetRefusal(parent, name);
     return change(
         parent,
@@ -253,7 +253,7 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
     return removeName(
         parent,
         name,
-        Memo.ofCall(),
+        mrc.mailbox().memo(),
         (f, places) -> f.unlink(parent, name),
         beforeMrc,
         r -> new VolumeCommand.Unlink(parent, name, r));
@@ -264,7 +264,7 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
     return removeName(
         parent,
         name,
-        Memo.ofCall(),
+        mrc.mailbox().memo(),
         (f, places) -> mayDefer ? f.removeDirectory(parent, name) : Optional.empty(),
         () -> {},
         r -> new VolumeCommand.RemoveDirectory(parent, name, r));

@@ -192,17 +192,19 @@ public final class WriteMemoryBudget {
 
     /** Copies data into the entry, or closes the entry if the data is inaccessible. */
     CompletionStage<Optional<Copy>> fill(MemorySegment bytes, GatewayMailbox mailbox) {
-      return mailbox.offload(
-          bytes.byteSize(),
-          () -> {
-            try {
-              entry.append(bytes);
-              return CompletableFuture.completedFuture(Optional.of(this));
-            } catch (WrongThreadException | IllegalStateException e) { // confined, or closed
-              close();
-              return CompletableFuture.completedFuture(Optional.empty());
-            }
-          });
+      return bytes.byteSize() > GatewayMailbox.MAX_COPY_BYTES
+          ? mailbox.offload(() -> fillNow(bytes))
+          : fillNow(bytes);
+    }
+
+    private CompletionStage<Optional<Copy>> fillNow(MemorySegment bytes) {
+      try {
+        entry.append(bytes);
+        return CompletableFuture.completedFuture(Optional.of(this));
+      } catch (WrongThreadException | IllegalStateException e) { // confined, or closed
+        close();
+        return CompletableFuture.completedFuture(Optional.empty());
+      }
     }
 
     /** Whether the copy ends with this process. */

@@ -73,7 +73,7 @@ record DirectoryOperations(
       return CompletableFuture.completedFuture(
           Result.failed(Errno.EINVAL, "whiteouts need a cluster whose nodes all run this version"));
     }
-    Memo memo = Memo.ofCall();
+    Memo memo = mrc.mailbox().memo();
     Supplier<CompletionStage<Result<Done>>> rename =
         () ->
             changes.rename(

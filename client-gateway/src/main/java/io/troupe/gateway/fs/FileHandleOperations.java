@@ -223,7 +223,7 @@ record FileHandleOperations(
   }
 
   CompletionStage<Result<Done>> flush(long handle) {
-    Memo memo = Memo.ofCall();
+    Memo memo = content.mrc().mailbox().memo();
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)

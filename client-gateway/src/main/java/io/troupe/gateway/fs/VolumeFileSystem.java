@@ -536,7 +536,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   private <T> CompletionStage<Result<T>> once(
       long inode, Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
-    return mrc.once(PartitionId.ofInode(volume, inode), Memo.ofCall(), command);
+    return mrc.once(PartitionId.ofInode(volume, inode), gateway.memo(), command);
   }
 
   // ---- reads of the namespace
@@ -655,7 +655,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
-    return gateway.call(() -> attributes.set(inode, change, Memo.ofCall()));
+    return gateway.call(() -> attributes.set(inode, change, gateway.memo()));
   }
 
   // ---- replica counts
@@ -727,7 +727,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
                         Errno.EOPNOTSUPP,
                         "files without a name need a cluster whose nodes all run this version"))
                 : opened(
-                    opener.create(parent, name, mode, caller, exclusive, truncate, Memo.ofCall())));
+                    opener.create(
+                        parent, name, mode, caller, exclusive, truncate, gateway.memo())));
   }
 
   @Override
@@ -926,7 +927,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   private CompletionStage<Result<Done>> syncFile(long handle, FlushLevel level) {
-    Memo memo = Memo.ofCall(); // the fence may continue in a later message
+    Memo memo = gateway.memo(); // the fence may continue in a later message
     return fence
         .guardHandle(handle, () -> calls.fsync(handle, level, memo))
         .thenApply(r -> refusals.fileSynced(handle, r));

@@ -8,6 +8,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectBatch;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.TransferResult;
+import io.troupe.gateway.actor.GatewayTurn;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,16 +74,20 @@ public final class BatchingIo implements ObjectIo {
     try {
       ScopedValue.where(COLLECTED, collected).run(issuing);
     } finally {
-      collected.forEach((to, calls) -> to.io().sendAll(to.osd(), calls));
+      collected.forEach((to, calls) -> GatewayTurn.outside(() -> to.io().sendAll(to.osd(), calls)));
     }
+  }
+
+  /** Whether this thread is collecting a batch that could take the request. */
+  static boolean collects(ObjectRequest request) {
+    return COLLECTED.isBound() && ObjectBatch.accepts(request);
   }
 
   @Override
   public CompletionStage<Result<TransferResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
     CompletableFuture<?> earlier = batchedWrites.get(request.file());
-    if (earlier == null
-        && !(COLLECTED.isBound() && ObjectBatch.accepts(request) && isSupported.getAsBoolean())) {
+    if (earlier == null && !(collects(request) && isSupported.getAsBoolean())) {
       return delegate.transfer(osd, request, memory, timeout);
     }
     Call call =

@@ -11,14 +11,16 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
-/** Sends large writes outside a gateway actor, and delivers the OSDs' replies to the actor. */
+/** Sends requests outside a gateway actor, and delivers the OSDs' replies to the actor. */
 record GatewayObjectIo(ObjectIo delegate, GatewayMailbox mailbox, Timer timer) implements ObjectIo {
   @Override
   public CompletionStage<Result<TransferResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
+    if (BatchingIo.collects(request)) {
+      return mailbox.pipeIn(delegate.transfer(osd, request, memory, timeout));
+    }
     long begunNanos = timer.nanos();
     return mailbox.offload(
-        request.kind() == ObjectRequest.Kind.WRITE ? memory.byteSize() : 0,
         () -> {
           // The timeout applies twice, and a lease may end with it.
           Duration left = timeout.minusNanos((timer.nanos() - begunNanos) / 2);
