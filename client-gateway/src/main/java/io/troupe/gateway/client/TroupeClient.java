@@ -286,7 +286,7 @@ public final class TroupeClient implements AutoCloseable {
     } else if (open.containsKey(fs)) {
       fs.report();
     }
-    for (ReplacedSession replaced : replacedSessions) {
+    for (ReplacedSession replaced : List.copyOf(replacedSessions)) {
       if (replaced.fs().equals(fs) && (!open.containsKey(fs) || fs.hasToldOpens())) {
         replacedSessions.remove(replaced);
         stopSessionActor(replaced.session());
