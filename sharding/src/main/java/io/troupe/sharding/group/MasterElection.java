@@ -19,8 +19,8 @@ import java.util.function.LongUnaryOperator;
  *
  * <p>The cell's view is the newest membership that this member knows to be committed. On learning
  * of one, a member releases the lease and asks the new members to close all earlier views. It
- * requests the lease again once a majority has done so and the latest returned expiry has passed.
- * {@link io.troupe.sharding.group} explains why that is safe.
+ * requests the lease again once a majority has done so and the expiries that it returned have
+ * passed. {@link io.troupe.sharding.group} explains why that is safe.
  *
  * <p>A member may close the old view and fail before any other learns that the new membership is
  * committed. No member can then get the lease, so one leads the log without it: it serves no
@@ -286,21 +286,20 @@ final class MasterElection {
   }
 
   private void close(List<Effect> effects, Instant now) {
-    boolean majority = 2 * closed.size() > view.members().size();
-    if (majority) {
+    closeAt = now.plus(CLOSE_RETRY_INTERVAL);
+    if (2 * closed.size() > view.members().size()) {
       // Any majority will do. A member that has just restarted reports a much later time.
       Instant free = closed.values().stream().sorted().toList().get(view.members().size() / 2);
       if (now.isAfter(free)) {
         startView(effects, now);
-        return;
-      }
-      if (free.isBefore(now.plus(MAX_CLOSE_WAIT))) {
+      } else if (free.isBefore(now.plus(MAX_CLOSE_WAIT))) {
         closeAt = free.plusMillis(1);
-        return;
+      } else {
+        // These expiries may come from a wrong clock, so the next attempt requests them again.
+        closed.values().removeIf(expiry -> !expiry.isBefore(now.plus(MAX_CLOSE_WAIT)));
       }
-      closed.clear(); // the expiry may come from a wrong clock
+      return;
     }
-    closeAt = now.plus(majority ? CONFIRM_INTERVAL : CLOSE_RETRY_INTERVAL);
     for (NodeId member : view.members()) {
       if (!closed.containsKey(member)) {
         effects.add(new Effect.Close(member, view.version() - 1));

@@ -112,4 +112,17 @@ final class MasterElectionTest {
         .singleElement()
         .isInstanceOf(MasterElection.Effect.Hold.class);
   }
+
+  @Test
+  void anImplausibleExpiryIsRequestedAgainOnlyAfterAPause() {
+    CellId cell = new CellId("group");
+    lease.onMembershipCommitted(2, List.of(SELF, OTHER), NOW);
+    lease.onViewClosed(new LeaseReply.Closed(cell, SELF, 1, NOW.plusSeconds(1)), NOW);
+
+    var fromAWrongClock = new LeaseReply.Closed(cell, OTHER, 1, NOW.plusSeconds(3600));
+
+    assertThat(lease.onViewClosed(fromAWrongClock, NOW)).isEmpty();
+    assertThat(lease.tick(withMasterContact(false), NOW.plusSeconds(1)))
+        .containsExactly(new MasterElection.Effect.Close(OTHER, 1));
+  }
 }
