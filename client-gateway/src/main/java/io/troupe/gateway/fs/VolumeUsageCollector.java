@@ -15,11 +15,11 @@ import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -31,14 +31,17 @@ final class VolumeUsageCollector {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /** Short, because a mount works without the DIR. */
-  private static final Duration VIEW_TIMEOUT = Duration.ofMillis(200);
+  static final Duration VIEW_TIMEOUT = Duration.ofMillis(200);
 
   private final VolumeId volume;
   private final ClusterPort cluster;
   private final PartitionBroadcaster partitionBroadcaster;
   private final Mrc mrc;
   private final Timer timer;
-  private final Map<PartitionId, VolumeUsage> lastKnown = new ConcurrentHashMap<>();
+  private final Map<PartitionId, VolumeUsage> lastKnown = new HashMap<>();
+
+  /** A refresh that has exceeded its timeout. Until it ends, statfs uses the cached view. */
+  private CompletableFuture<Done> overdueRefresh = CompletableFuture.completedFuture(Done.DONE);
 
   VolumeUsageCollector(
       VolumeId volume,
@@ -123,9 +126,19 @@ final class VolumeUsageCollector {
 
   /** The cached view may be older than the caller's last write. */
   private CompletionStage<Done> refreshView() {
-    CompletableFuture<Done> refreshed =
+    if (!overdueRefresh.isDone()) {
+      return CompletableFuture.completedFuture(Done.DONE);
+    }
+    CompletableFuture<Done> answered =
         cluster.refresh().handle((view, failure) -> Done.DONE).toCompletableFuture();
-    timer.after(VIEW_TIMEOUT, () -> refreshed.complete(Done.DONE));
+    CompletableFuture<Done> refreshed = answered.copy();
+    timer.after(
+        VIEW_TIMEOUT,
+        () -> {
+          if (refreshed.complete(Done.DONE)) {
+            overdueRefresh = answered;
+          }
+        });
     return refreshed;
   }
 

@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -229,6 +230,9 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
   /** The answers to lookups arrive when this is complete. */
   CompletableFuture<Done> lookupsHeld = CompletableFuture.completedFuture(Done.DONE);
 
+  /** The DIR answers requests for its view when this is complete. */
+  CompletableFuture<Done> viewsHeld = CompletableFuture.completedFuture(Done.DONE);
+
   FakeSingleFileCluster(SimTimer sim) {
     this.sim = sim;
     List<OsdId> ids = new ArrayList<>();
@@ -367,6 +371,11 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
     return c instanceof VolumeCommand.Lookup
         ? answer.thenCombine(lookupsHeld, (result, over) -> result)
         : answer;
+  }
+
+  @Override
+  public CompletionStage<DirectoryView> refresh() {
+    return viewsHeld.thenApply(answered -> view());
   }
 
   /** Returns the stored reply to a retried operation that has succeeded, as the Volume does. */

@@ -478,6 +478,29 @@ final class VolumeFileSystemTest {
   }
 
   @Test
+  void statfsWaitsForASilentDirOnlyOnce() {
+    cluster.viewsHeld = new CompletableFuture<>();
+    assertThat(statfsLatency()).isGreaterThanOrEqualTo(VolumeUsageCollector.VIEW_TIMEOUT);
+
+    assertThat(statfsLatency()).isLessThan(VolumeUsageCollector.VIEW_TIMEOUT);
+
+    cluster.viewsHeld.complete(Done.DONE);
+    cluster.viewsHeld = new CompletableFuture<>();
+    assertThat(statfsLatency()).isGreaterThanOrEqualTo(VolumeUsageCollector.VIEW_TIMEOUT);
+  }
+
+  /** Returns the simulated time that a statfs takes. */
+  private Duration statfsLatency() {
+    long before = sim.nanos();
+    CompletableFuture<Result<VolumeStatistics>> asked = fs.statistics().toCompletableFuture();
+    while (!asked.isDone()) {
+      assertThat(sim.step()).isTrue();
+    }
+    asked.join().orThrow();
+    return Duration.ofNanos(sim.nanos() - before);
+  }
+
+  @Test
   void truncateRunsInParallelWithItsOpen() {
     open();
     cluster.requests.clear();

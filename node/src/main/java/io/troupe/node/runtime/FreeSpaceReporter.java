@@ -12,7 +12,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 
 /**
  * Sends an OSD's heartbeat early when its free space has changed much, so that df(1) shows a large
- * write when that returns.
+ * write within a scheduler tick.
  */
 final class FreeSpaceReporter {
   /** Less than a scheduler tick, so that the check runs on every tick. */
