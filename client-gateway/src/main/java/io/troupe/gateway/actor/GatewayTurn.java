@@ -13,8 +13,15 @@ import org.jspecify.annotations.Nullable;
 public final class GatewayTurn {
   private static final ThreadLocal<GatewayTurn> CURRENT = ThreadLocal.withInitial(GatewayTurn::new);
 
+  /**
+   * An effect whose reply is immediate begins the next turn, so a long queue of failing requests
+   * would overflow the stack. Turns at this depth leave their effects to the enclosing turn.
+   */
+  private static final int MAX_DEPTH = 16;
+
   private List<Runnable> effects = new ArrayList<>();
   private boolean isRunning;
+  private int depth;
 
   /** Whether this turn is waiting for the dispatcher to offer it an actor. */
   private boolean acceptsActor;
@@ -72,17 +79,24 @@ public final class GatewayTurn {
       messages.run();
     } finally {
       isRunning = isNested;
-      if (!isNested && !effects.isEmpty()) {
+      if (!isNested && depth < MAX_DEPTH) {
         runEffects();
       }
     }
   }
 
   private void runEffects() {
-    List<Runnable> due = effects;
-    effects = new ArrayList<>(); // an effect may begin the next turn
-    for (Runnable effect : due) {
-      effect.run();
+    depth++;
+    try {
+      while (!effects.isEmpty()) {
+        List<Runnable> due = effects;
+        effects = new ArrayList<>(); // an effect may begin the next turn
+        for (Runnable effect : due) {
+          effect.run();
+        }
+      }
+    } finally {
+      depth--;
     }
   }
 }

@@ -100,11 +100,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     @Override
     public Behavior<Command> receive(TypedActorContext<Command> context, Command command) {
       unprocessed.remove(command);
-      try {
-        process(command);
-      } catch (RuntimeException e) { // a restart could not restore the open files
-        LOG.error("event=gateway-event-failed", e);
-      }
+      processOrReport(command);
       return command instanceof Stop ? Behaviors.stopped() : Behaviors.same();
     }
 
@@ -115,6 +111,18 @@ public final class VolumeGatewayActor implements GatewayMailbox {
         drain();
       }
       return Behaviors.same();
+    }
+  }
+
+  /** A failure must not unwind into the unrelated call that this thread may be serving. */
+  private void processOrReport(Command command) {
+    try {
+      process(command);
+    } catch (RuntimeException e) { // a restart could not restore the open files
+      LOG.error("event=gateway-event-failed", e);
+    } catch (Error e) {
+      Thread thread = Thread.currentThread();
+      thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
     }
   }
 
@@ -159,8 +167,10 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     while (!unprocessed.isEmpty() && isDraining.compareAndSet(false, true)) {
       try {
         Command next = unprocessed.poll();
-        if (next != null) {
-          process(next);
+        if (next != null && isStopped) {
+          processOrReport(next);
+        } else if (next != null) {
+          process(next); // without an actor system, the sender gets the failure
         }
       } finally {
         isDraining.set(false);
@@ -231,11 +241,11 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     return delivered;
   }
 
-  /** Turns an exception into a failed stage, because this thread may not be the caller's. */
+  /** Turns a failure into a failed stage, because this thread may not be the caller's. */
   private static <T> CompletableFuture<T> startOrFail(Supplier<CompletionStage<T>> operation) {
     try {
       return operation.get().toCompletableFuture();
-    } catch (RuntimeException | InternalError e) { // the latter from an unwritable mapped file
+    } catch (RuntimeException | Error e) { // such as a lack of direct memory
       return CompletableFuture.failedFuture(e);
     }
   }

@@ -306,8 +306,12 @@ public final class TroupeClient implements AutoCloseable {
               .gateway()
               .execute(
                   () -> {
-                    fs.continueAs(session);
-                    replacedSessions.add(new ReplacedSession(fs, former.session()));
+                    if (open.containsKey(fs)) {
+                      fs.continueAs(session);
+                      replacedSessions.add(new ReplacedSession(fs, former.session()));
+                    } else { // the volume was closed meanwhile, and gets no further reports
+                      stopSessionActor(former.session());
+                    }
                   });
           return new VolumeActors(former.gateway(), session);
         });

@@ -36,7 +36,10 @@ public record Feeds(VolumeId volume, ClusterPort cluster, Mrc mrc) implements So
 
   @Override
   public CompletionStage<Result<Notices>> notices(int partition, long from, boolean waits) {
-    PartitionId id = new PartitionId(volume, partition);
+    return mrc.mailbox().call(() -> poll(new PartitionId(volume, partition), from, waits));
+  }
+
+  private CompletionStage<Result<Notices>> poll(PartitionId id, long from, boolean waits) {
     CompletionStage<Result<Notices>> first =
         cluster.askVolume(id, r -> new VolumeCommand.Watch(from, waits, r));
     // The attempt timeout may be shorter than the Volume's long poll, so retry without waiting.

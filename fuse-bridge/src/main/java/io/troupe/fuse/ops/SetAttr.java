@@ -83,10 +83,11 @@ final class SetAttr implements FuseOperation {
                   session.removed().withFallback(inode, changed, kept -> change(kept, change)));
     }
     // chown(2) with both ids -1 still clears setuid and setgid.
+    Memo memo = Memo.ofCall();
     return session
         .fs()
         .getAttributes(inode)
-        .thenCompose(found -> clearPrivileges(found, caller))
+        .thenCompose(found -> memo.during(() -> clearPrivileges(found, caller)))
         .thenApply(found -> session.removed().withFallback(inode, found, Result::ok));
   }
 

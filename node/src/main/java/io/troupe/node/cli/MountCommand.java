@@ -110,7 +110,6 @@ final class MountCommand implements Callable<Integer> {
 
   /** Waits as the spare process, without a connection, and takes over after a crash. */
   private int runAsSpare(RemountStandby spare) throws IOException, InterruptedException {
-
     Config config = MountTakeoverSettings.loadSaved(TroupeCommand.of(parent));
     Thread.ofPlatform().daemon().name("warm-up").start(() -> warmUp(config));
     if (!spare.awaitCrash()) {

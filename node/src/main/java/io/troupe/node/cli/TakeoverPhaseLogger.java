@@ -20,7 +20,6 @@ final class TakeoverPhaseLogger {
 
   TakeoverPhaseLogger(Optional<TakeoverAttempt> attempt) throws IOException {
     this.attempt = attempt.map(TakeoverAttempt::number).orElse(1);
-
     Duration total = attempt.isPresent() ? attempt.get().sinceCrash() : uptime();
     this.beginNanos = System.nanoTime() - total.toNanos();
     // A first attempt begins at the crash, and need not wait for JMX to load.
