@@ -7,7 +7,9 @@ import io.troupe.lsm.pekko.LsmStores;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateStore;
@@ -17,7 +19,8 @@ public final class LocalDirStateReader {
   /** The persistence id of the DIR's durable state. */
   public static final String KEY = DirEntity.PERSISTENCE_ID;
 
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  /** Long enough for a busy machine, because a timeout ends a starting node. */
+  private static final Duration LIMIT = Duration.ofMinutes(2);
 
   private LocalDirStateReader() {}
 
@@ -73,16 +76,25 @@ public final class LocalDirStateReader {
     DurableStateStore<?> store =
         DurableStateStoreRegistry.get(system.classicSystem())
             .getDurableStateStoreFor(DurableStateStore.class, plugin);
+    return await(store.getObject(DirEntity.PERSISTENCE_ID), LIMIT)
+        .value()
+        .map(DirectoryState::read);
+  }
+
+  /**
+   * Waits for a read from the store.
+   *
+   * @throws IllegalStateException if the read fails or exceeds the limit
+   */
+  static <T> T await(CompletionStage<T> read, Duration limit) {
     try {
-      return store
-          .getObject(DirEntity.PERSISTENCE_ID)
-          .toCompletableFuture()
-          .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-          .join()
-          .value()
-          .map(DirectoryState::read);
+      return read.toCompletableFuture().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS).join();
     } catch (CompletionException e) {
-      throw new IllegalStateException("cannot read this node's DIR state", e);
+      String message = "cannot read this node's DIR state";
+      if (e.getCause() instanceof TimeoutException) {
+        message += ": its disk did not respond within " + limit.toSeconds() + " s";
+      }
+      throw new IllegalStateException(message, e);
     }
   }
 }
