@@ -2,6 +2,7 @@ package io.troupe.gateway.backlog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.access.Grant;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.serialization.KryoSerializer;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -24,15 +26,28 @@ final class BacklogDirectoryTest {
         .abandoned(OptionalLong.empty());
   }
 
-  @Test
-  void anEmptyBacklogNamesItsHolderToTheNextMountOfItsVolume(@TempDir Path dir) throws IOException {
+  /** Leaves the empty backlog of holder 7, as another process would. */
+  private static void leaveBacklog(Path dir, VolumeId volume) throws IOException {
     MemorySegment memory = MemorySegment.ofArray(new long[BacklogFile.BYTES / Long.BYTES]);
     var unused =
         BacklogFile.begin(
-            memory, new BacklogDirectory(dir, VOLUME, KryoSerializer.withoutActorSystem()), 7);
+            memory, new BacklogDirectory(dir, volume, KryoSerializer.withoutActorSystem()), 7);
     Files.write(
-        dir.resolve("troupe-backlog-" + VOLUME + "-0-1-1-7"),
+        dir.resolve("troupe-backlog-" + volume + "-0-1-1-7"),
         memory.toArray(ValueLayout.JAVA_BYTE));
+  }
+
+  private static VolumeId idFor(String grant) {
+    return BacklogDirectory.idFor(VOLUME, Optional.of(Grant.parse(grant)));
+  }
+
+  private static String subtreeGrant(long root) {
+    return "rw volume:" + VOLUME + ":" + root + ":home";
+  }
+
+  @Test
+  void anEmptyBacklogNamesItsHolderToTheNextMountOfItsVolume(@TempDir Path dir) throws IOException {
+    leaveBacklog(dir, VOLUME);
 
     assertThat(abandoned(dir, OTHER)).isEmpty();
     List<BacklogShelf.Entry> found = abandoned(dir, VOLUME);
@@ -40,5 +55,28 @@ final class BacklogDirectoryTest {
     assertThat(found).extracting(entry -> entry.file().holder()).containsExactly(7L);
     found.getFirst().putBack();
     assertThat(dir).isEmptyDirectory();
+  }
+
+  @Test
+  void onlyTheSameGrantAdoptsTheBacklogOfARestrictedKey(@TempDir Path dir) throws IOException {
+    leaveBacklog(dir, idFor(subtreeGrant(100)));
+
+    assertThat(abandoned(dir, idFor(subtreeGrant(200)))).isEmpty();
+    assertThat(abandoned(dir, idFor("rw"))).isEmpty();
+    List<BacklogShelf.Entry> found = abandoned(dir, idFor(subtreeGrant(100)));
+
+    assertThat(found).extracting(entry -> entry.file().holder()).containsExactly(7L);
+    found.getFirst().putBack();
+  }
+
+  @Test
+  void aRestrictedKeyDoesNotAdoptAnUnrestrictedBacklog(@TempDir Path dir) throws IOException {
+    leaveBacklog(dir, BacklogDirectory.idFor(VOLUME, Optional.empty()));
+
+    assertThat(abandoned(dir, idFor(subtreeGrant(100)))).isEmpty();
+    List<BacklogShelf.Entry> found = abandoned(dir, idFor("rw"));
+
+    assertThat(found).extracting(entry -> entry.file().holder()).containsExactly(7L);
+    found.getFirst().putBack();
   }
 }
