@@ -167,6 +167,21 @@ class ReplicatedDiskTest {
   }
 
   @Test
+  void resendsShareOneBuffer() throws IOException {
+    ReadNumberingFile local = new ReadNumberingFile();
+    LongRangeSet all = new LongRangeSet();
+    all.add(1L << 32, (1L << 32) + ReplicationBufferPool.BYTES / BLOCK);
+
+    for (NodeId node : List.of(B, C, B)) {
+      assertThat(disk.resender().resendTo(node, 1, local, all, () -> true)).isTrue();
+    }
+
+    // The last read is visible in the earlier buffers only if they share its memory.
+    List<Integer> numbers = local.buffers.stream().map(buffer -> buffer.getInt(0)).toList();
+    assertThat(numbers).containsExactly(3, 3, 3);
+  }
+
+  @Test
   void leavingMemberDoesNotCountTowardsTheQuorum() throws IOException {
     file.write(0, ByteBuffer.wrap(new byte[BLOCK]));
     fakeMembers.leavesAfterSync = Optional.of(B);
@@ -212,6 +227,42 @@ class ReplicatedDiskTest {
     assertThatThrownBy(() -> disk.forceLocal(1)).isInstanceOf(IOException.class);
 
     assertThat(faults).hasSize(1);
+  }
+
+  /** Keeps the buffer of each read, and puts the number of the read at its start. */
+  private static final class ReadNumberingFile implements BlockFile {
+    final List<ByteBuffer> buffers = new ArrayList<>();
+
+    @Override
+    public String name() {
+      return "segment";
+    }
+
+    @Override
+    public void read(long offset, ByteBuffer into) {
+      buffers.add(into);
+      into.putInt(0, buffers.size());
+    }
+
+    @Override
+    public void write(long offset, ByteBuffer from) {}
+
+    @Override
+    public void force() {}
+
+    @Override
+    public void beginWriteOut(long offset, long length) {}
+
+    @Override
+    public void punch(long offset, long length) {}
+
+    @Override
+    public long sizeBytes() {
+      return ReplicationBufferPool.BYTES;
+    }
+
+    @Override
+    public void close() {}
   }
 
   private static final class EmptyNoteStore implements ReplicatedDisk.NoteStore {
