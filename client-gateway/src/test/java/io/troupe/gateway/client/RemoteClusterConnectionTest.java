@@ -35,7 +35,7 @@ final class RemoteClusterConnectionTest {
   void explainsWhyANodeDoesNotAnswer() {
     assertThat(explainNoReply(false, "2 more nodes")).contains("it waits for 2 more nodes");
     assertThat(explainNoReply(false, "")).contains("still starting");
-    assertThat(explainNoReply(true, "")).contains("role dir");
+    assertThat(explainNoReply(true, "")).contains("may be overloaded", "role dir");
   }
 
   private static String explainNoReply(boolean serves, String waitsFor) {

@@ -10,18 +10,21 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -104,6 +107,26 @@ final class RetryingVolumeCreatorTest {
     List<Long> ids = requests(Protocol.NEWEST, Errno.EIO, Errno.EAGAIN, Errno.EEXIST);
 
     assertThat(ids).hasSize(3).containsOnly(ids.getFirst()).doesNotContain(0L);
+  }
+
+  @Test
+  void saysThatAnUnansweredRequestMayHaveSucceeded() {
+    AtomicLong nanos = new AtomicLong();
+    Result<VolumeRecord> unanswered = Result.failed(Errno.EIO, "no answer");
+    Result<VolumeRecord> expected =
+        Result.failed(Errno.EIO, "no answer; the volume may still be created: see troupe lsvol");
+    var creator =
+        new RetryingVolumeCreator(
+            () -> CompletableFuture.completedFuture(cluster(1, 1, 1, Protocol.NEWEST)),
+            (view, id) -> {
+              nanos.set(Duration.ofMinutes(1).toNanos()); // past the deadline
+              return CompletableFuture.completedFuture(unanswered);
+            },
+            nanos::get);
+
+    Result<VolumeRecord> result = creator.run().toCompletableFuture().join();
+
+    assertThat(result).isEqualTo(expected);
   }
 
   @Test

@@ -55,7 +55,10 @@ final class LostMajorityTest {
     List<CompletableFuture<TroupeProcess>> founders =
         List.of(node(OWN_PROCESS, 0), node(OWN_PROCESS, 1, 0), node(OWN_PROCESS, 2, 0));
     founders.forEach(CompletableFuture::join);
-    run("volume v", "mkvol", "v", "--replicas", "3", "--node", address(2));
+    assertThat(run("This volume", "mkvol", "v", "--replicas", "3", "--node", address(2)))
+        .contains(
+            "3 copies of content, metadata in 1 partition on 3 MRCs",
+            "This volume survives the loss of any 1 node");
     try (TroupeClient troupe = connect(2)) {
       write(troupe, 0);
       founders.get(0).join().kill();

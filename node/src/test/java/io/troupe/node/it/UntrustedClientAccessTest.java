@@ -270,6 +270,8 @@ final class UntrustedClientAccessTest {
     assertThat(get(multiTenantClusterFixture.operator.volumes())).hasSize(2);
     MultiTenantClusterFixture.assertLoggedOnce(
         multiTenantClusterFixture.head, "client team has a key for home:/a");
+    assertThat(multiTenantClusterFixture.head.output())
+        .containsPattern("client team has a key for home:/a.*needs an unrestricted key");
     MultiTenantClusterFixture.assertLoggedOnce(
         multiTenantClusterFixture.head, "client team has sent a message that only nodes may send");
     MultiTenantClusterFixture.assertLoggedOnce(
@@ -294,6 +296,28 @@ final class UntrustedClientAccessTest {
         .contains("VOLUME:/PATH");
     assertThat(multiTenantClusterFixture.output("has no", "quota set home:/missing --files 5"))
         .contains("volume home has no /missing: create it first");
+  }
+
+  @Test
+  void quotaSetAcceptsAPathInAMount() throws IOException {
+    get(multiTenantClusterFixture.home.makeDirectory("/counted"));
+    // The team's mount shows only a subtree, so its paths are not those of the volume.
+    Path whole = multiTenantClusterFixture.mount(multiTenantClusterFixture.key("whole", ""));
+    String command = "quota set " + whole.resolve("counted") + " --bytes 8MiB";
+
+    assertThat(multiTenantClusterFixture.output("has", command))
+        .startsWith("home:/counted has ")
+        .endsWith(" of 8.0 MiB, and 1 file");
+  }
+
+  @Test
+  void clientCreateExplainsAMissingDirectory() throws IOException {
+    Path key = teamKey.resolveSibling("misplaced.pem");
+    String command = "client create misplaced --volume home:/missing --out " + key;
+
+    assertThat(multiTenantClusterFixture.output("has no", command))
+        .contains("volume home has no /missing: create it first");
+    assertThat(key).doesNotExist();
   }
 
   @Test

@@ -193,6 +193,15 @@ final class TlsConnectionTest {
   }
 
   @Test
+  void aFailedHandshakeNamesATimeoutAndItsCause() {
+    SSLException failure = new SSLException("handshake failed", new IOException("Broken pipe"));
+
+    assertThat(TlsErrorMessages.of(failure).orElseThrow())
+        .contains("the peer may have timed out")
+        .endsWith("handshake failed: java.io.IOException: Broken pipe");
+  }
+
+  @Test
   void sendsNoDataToAServerOfAnotherCluster() {
     assertRefused(
         KEYS.security(SecurityMode.TLS),
