@@ -6,6 +6,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.fuse.FuseMount;
 import io.troupe.fuse.FuseSettings;
 import io.troupe.fuse.transport.FuseDeviceChannel;
+import io.troupe.node.config.SettingsSection;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.node.runtime.ProcessUser;
@@ -69,6 +70,7 @@ final class SingleNodeUpCommand implements Callable<Integer> {
             List.of(),
             TroupeCommand.of(parent).load(overrides));
     FuseMount.check(mount);
+    SettingsSection.MOUNT.check(options.config());
     checkDevice(FuseSettings.parse(options.config().getConfig("troupe.fuse"), volume));
     try (ForegroundNode node = ForegroundNode.of(NodeRuntime.start(options))) {
       node.runtime().makeVolumeIfMissing(volume);

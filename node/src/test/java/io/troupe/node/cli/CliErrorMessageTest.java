@@ -132,6 +132,18 @@ final class CliErrorMessageTest {
     assertThat(dir.resolve("data")).doesNotExist();
   }
 
+  @Test
+  void upNamesTheOriginOfAnInvalidMountSetting() throws IOException {
+    Path file = Files.writeString(dir.resolve("t.conf"), "troupe.fuse.requests = 1");
+    String mount = Files.createDirectory(dir.resolve("mount")).toString();
+    String data = dir.resolve("data").toString();
+
+    Run run = run("up", "--mount", mount, "--data", data, "--config", file.toString());
+
+    assertOneLineError(run, "troupe.fuse.requests is set in " + file + " line 1");
+    assertThat(dir.resolve("data")).doesNotExist();
+  }
+
   /** A screen of options would hide the cause. */
   @ParameterizedTest
   @CsvSource({
