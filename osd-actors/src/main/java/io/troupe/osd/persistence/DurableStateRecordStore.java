@@ -188,7 +188,7 @@ final class DurableStateRecordStore implements IndexRecordStore {
 
           @Override
           public void deleteRange(Index index, byte[] from, byte[] to) {
-            throw new IllegalArgumentException("the plugin cannot persist the deletion of a range");
+            throw new IllegalArgumentException("the object index cannot delete a range of keys");
           }
 
           @Override

@@ -61,12 +61,12 @@ final class RemoteReplicaDisk implements SegmentDisk {
 
   @Override
   public List<Integer> list() {
-    throw new UnsupportedOperationException("a member frees its own space");
+    throw new UnsupportedOperationException("only the OSD of a disk can reclaim its space");
   }
 
   @Override
   public void delete(int id) {
-    throw new UnsupportedOperationException("a member frees its own space");
+    throw new UnsupportedOperationException("only the OSD of a disk can reclaim its space");
   }
 
   @Override
@@ -139,12 +139,12 @@ final class RemoteReplicaDisk implements SegmentDisk {
 
     @Override
     public void punch(long offset, long length) {
-      throw new UnsupportedOperationException("a member frees its own space");
+      throw new UnsupportedOperationException("only the OSD of a disk can reclaim its space");
     }
 
     @Override
     public long sizeBytes() {
-      throw new UnsupportedOperationException("a member frees its own space");
+      throw new UnsupportedOperationException("only the OSD of a disk can reclaim its space");
     }
 
     @Override
