@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.testkit.Eventually;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -65,8 +67,8 @@ final class InvalidCallerMemoryTest {
             ? ObjectStreamClient.start(SETTINGS)
             : ObjectStreamClient.startWithInProcessLinks(SETTINGS)) {
       List<CompletionStage<Result<TransferResult>>> all = new ArrayList<>();
-      try (Arena confined = Arena.ofConfined();
-          Arena shared = Arena.ofShared()) {
+      Arena shared = Arena.ofShared();
+      try (Arena confined = Arena.ofConfined()) {
         // Exceed the window, so that most requests are sent by other threads or after the arena is
         // closed.
         for (int i = 0; i < 8; i++) {
@@ -76,6 +78,14 @@ final class InvalidCallerMemoryTest {
           }
         }
       }
+      // The JDK refuses to close an arena while another thread computes a checksum of its memory.
+      Eventually.holds(
+          "the shared arena is closed",
+          Duration.ofSeconds(20),
+          () -> {
+            shared.close();
+            return true;
+          });
       int failed = 0;
       for (CompletionStage<Result<TransferResult>> s : all) {
         failed +=
