@@ -423,6 +423,7 @@ final class PartitionOpenFileTrackerTest {
     volume.tell(
         new VolumeCommand.OpenFile(a, session.ref(), node.<Result<FileDescription>>probe().ref()));
     volume.probes().expectFileCommand(FileCommand.Open.class);
+    volume.file("c"); // commits behind the flag that the entity counts opens
     volume.restart(); // the File entity survives this
     volume.endGracePeriod();
 
