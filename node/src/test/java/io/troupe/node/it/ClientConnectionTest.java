@@ -24,10 +24,12 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how a trusted client with open files connects to a node. */
+@Isolated("a process that another test starts would hold a copy of the proxy's socket")
 @Timeout(140)
 final class ClientConnectionTest {
   /** Artery cannot start with this setting. */
