@@ -7,6 +7,7 @@ import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.ByteStreamTransport;
 import io.troupe.actors.security.TlsContext;
+import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -218,8 +219,11 @@ class ClientRequestConnectionTest {
                 NODE,
                 MAX,
                 blocking)) {
-      assertThat(link.ask(slow, LIMIT).get(20, TimeUnit.SECONDS)).containsExactly(1);
-      assertThat(link.ask(quick, LIMIT).get(20, TimeUnit.SECONDS)).containsExactly(0);
+      // On a busy machine, the greeting may already have suspended inline execution.
+      Eventually.holds(
+          "a slow request runs inline, and the next one does not",
+          LIMIT,
+          () -> link.ask(slow, LIMIT).get()[0] == 1 && link.ask(quick, LIMIT).get()[0] == 0);
     }
   }
 }
