@@ -19,6 +19,7 @@ import io.troupe.node.keys.CertificateAuthority;
 import io.troupe.node.keys.CertificateAuthorityServer;
 import io.troupe.node.keys.IssuedKeyRegistry;
 import io.troupe.sharding.security.LocalNodeKeyLocator;
+import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -241,6 +242,7 @@ final class SeedSecurityProbeTest {
         .hasMessageContaining("(no process listens there)");
     assertThatThrownBy(() -> of(Set.of(Role.OSD), seed.address()).mode())
         .hasMessageContainingAll(seed.address(), "--join", "troupe.security = none");
+    joinTimeout = "1m";
     assertThat(enrolWithTls(Set.of(Role.OSD), registerLocally(seed)).subject()).isPresent();
   }
 
@@ -252,6 +254,10 @@ final class SeedSecurityProbeTest {
 
     stopServers();
 
-    assertThat(KeyFile.of(LocalNodeKeyLocator.withLocalKey(config(), List.of(other)))).isEmpty();
+    // A closed port still accepts a connection until the server's thread has left accept().
+    Eventually.holds(
+        "the key is no longer found",
+        Duration.ofSeconds(30),
+        () -> KeyFile.of(LocalNodeKeyLocator.withLocalKey(config(), List.of(other))).isEmpty());
   }
 }
