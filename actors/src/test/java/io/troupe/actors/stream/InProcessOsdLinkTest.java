@@ -39,6 +39,9 @@ final class InProcessOsdLinkTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
   private static final long INCARNATION = 5;
 
+  /** The timeout of requests that must not expire, even if a thread stalls. */
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+
   private record ReceivedRequest(
       ObjectRequest request, MemorySegment payload, ObjectResponder responder, Thread thread) {
     byte[] bytes() {
@@ -69,17 +72,27 @@ final class InProcessOsdLinkTest {
   }
 
   private CompletionStage<Result<TransferResult>> write(MemorySegment bytes) {
+    return write(bytes, LONG_TIMEOUT);
+  }
+
+  private CompletionStage<Result<TransferResult>> write(MemorySegment bytes, Duration timeout) {
     return client.transfer(
         server.endpoint(),
         new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, (int) bytes.byteSize(), 0, 1),
-        bytes);
+        bytes,
+        timeout);
   }
 
   private CompletionStage<Result<TransferResult>> read(MemorySegment to) {
+    return read(to, LONG_TIMEOUT);
+  }
+
+  private CompletionStage<Result<TransferResult>> read(MemorySegment to, Duration timeout) {
     return client.transfer(
         server.endpoint(),
         new ObjectRequest(ObjectRequest.Kind.READ, FILE, 1, 0, (int) to.byteSize(), 0, 1),
-        to);
+        to,
+        timeout);
   }
 
   private static MemorySegment bytes(int... values) {
@@ -131,7 +144,7 @@ final class InProcessOsdLinkTest {
     MemorySegment bytes = bytes(1);
     ObjectRequest one = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, 1, 0, 1);
     CompletionStage<Result<TransferResult>> written =
-        client.transfer(server.endpoint(), one.of(set), bytes);
+        client.transfer(server.endpoint(), one.of(set), bytes, LONG_TIMEOUT);
     received.remove().responder().ok(MemorySegment.NULL, INCARNATION, 9);
     return get(written).orThrow().sequence();
   }
@@ -261,8 +274,8 @@ final class InProcessOsdLinkTest {
   void lateReplyDoesNotTouchCallerMemory() throws Exception {
     MemorySegment to = bytes(0, 0);
     MemorySegment from = bytes(1, 1);
-    CompletionStage<Result<TransferResult>> got = read(to);
-    CompletionStage<Result<TransferResult>> written = write(from);
+    CompletionStage<Result<TransferResult>> got = read(to, SETTINGS.requestTimeout());
+    CompletionStage<Result<TransferResult>> written = write(from, SETTINGS.requestTimeout());
     assertThat(received).allMatch(t -> t.responder().begin());
 
     assertFailed(get(got), Errno.ETIMEDOUT);
@@ -278,7 +291,7 @@ final class InProcessOsdLinkTest {
   private void fillUnanswered() throws Exception {
     List<CompletionStage<Result<TransferResult>>> all = new ArrayList<>();
     for (int i = 0; i < WINDOW_REQUESTS; i++) {
-      all.add(write(bytes(i)));
+      all.add(write(bytes(i), SETTINGS.requestTimeout()));
     }
     assertThat(received).allMatch(t -> t.responder().begin());
     for (CompletionStage<Result<TransferResult>> s : all) {
@@ -301,7 +314,7 @@ final class InProcessOsdLinkTest {
 
   @Test
   void expiredRequestNeverStarts() throws Exception {
-    CompletionStage<Result<TransferResult>> written = write(bytes(1));
+    CompletionStage<Result<TransferResult>> written = write(bytes(1), SETTINGS.requestTimeout());
 
     assertFailed(get(written), Errno.ETIMEDOUT);
 
@@ -318,7 +331,7 @@ final class InProcessOsdLinkTest {
         "a write that is taken in",
         Duration.ofSeconds(10),
         () -> {
-          var answered = write(bytes(9));
+          var answered = write(bytes(9), SETTINGS.requestTimeout());
           ReceivedRequest t = received.poll(300, TimeUnit.MILLISECONDS);
           if (t == null) {
             return false;

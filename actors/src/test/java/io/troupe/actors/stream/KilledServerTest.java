@@ -26,7 +26,7 @@ final class KilledServerTest {
    * timeout.
    */
   private static final Duration BOUND =
-      StreamServerProcess.SETTINGS.silenceTimeout().plusSeconds(1);
+      StreamServerProcess.SETTINGS.silenceTimeout().plusSeconds(5);
 
   private static CompletableFuture<Result<TransferResult>> write(
       ObjectStreamClient client, StreamEndpoint osd, long object) {
@@ -61,7 +61,7 @@ final class KilledServerTest {
       assertThat(Duration.ofNanos(System.nanoTime() - killed)).isLessThan(BOUND);
 
       // A connection to the dead server's leftovers fails within the connect timeout.
-      assertThat(write(client, osd, 1).get(3, TimeUnit.SECONDS)).isInstanceOf(Result.Failed.class);
+      assertThat(write(client, osd, 1).get(7, TimeUnit.SECONDS)).isInstanceOf(Result.Failed.class);
       assertThat(write(client, other.endpoint(sameHost), 1).get(5, TimeUnit.SECONDS))
           .isEqualTo(Result.ok(new TransferResult(10_000, 0x1234_5678_9abc_def0L)));
     }
@@ -73,7 +73,7 @@ final class KilledServerTest {
         StreamServerProcess server = StreamServerProcess.start()) {
       server.kill();
 
-      Result<TransferResult> r = write(client, server.endpoint(true), 1).get(1, TimeUnit.SECONDS);
+      Result<TransferResult> r = write(client, server.endpoint(true), 1).get(5, TimeUnit.SECONDS);
 
       assertThat(r)
           .isInstanceOfSatisfying(

@@ -37,6 +37,10 @@ final class MisbehavingStreamClientTest {
           "window = 2MiB, window-requests = 4, max-queued = 64, request-timeout = 2s"
               + ", connect-timeout = 1s, send-timeout = 300ms, max-peers = 2");
 
+  /** For clients that must be served, even if a thread stalls while they connect. */
+  private static final StreamSettings LONG_TIMEOUTS =
+      StreamSettingsFixture.of("request-timeout = 5s, connect-timeout = 5s");
+
   private final MemorySegment content = MemorySegment.ofArray(new byte[1 << 20]);
   private final AtomicLong slowest = new AtomicLong();
   private final ObjectStreamServer server =
@@ -125,7 +129,7 @@ final class MisbehavingStreamClientTest {
   }
 
   private void assertServesOthers() throws Exception {
-    try (ObjectStreamClient sound = ObjectStreamClient.start(SETTINGS)) {
+    try (ObjectStreamClient sound = ObjectStreamClient.start(LONG_TIMEOUTS)) {
       Result<TransferResult> r =
           sound
               .transfer(
@@ -256,7 +260,7 @@ final class MisbehavingStreamClientTest {
     StreamEndpoint osd = server.endpoint();
     ObjectRequest request = new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 100, 0, 0);
     MemorySegment memory = MemorySegment.ofArray(new byte[100]);
-    try (ObjectStreamClient second = ObjectStreamClient.start(SETTINGS);
+    try (ObjectStreamClient second = ObjectStreamClient.start(LONG_TIMEOUTS);
         ObjectStreamClient third = ObjectStreamClient.start(SETTINGS)) {
       assertThat(
               second.transfer(osd, request, memory).toCompletableFuture().get(5, TimeUnit.SECONDS))

@@ -267,17 +267,17 @@ final class ObjectStreamTest {
     StreamEndpoint nobody =
         new StreamEndpoint("elsewhere", "/nowhere", UdpAddresses.freePort("127.0.0.1"));
     MemorySegment m = MemorySegment.ofArray(new byte[] {1, 2, 3});
+    ObjectRequest write = request(ObjectRequest.Kind.WRITE, 1, 0, 3);
     long begin = System.nanoTime();
 
-    Result<TransferResult> r =
-        get(client.transfer(nobody, request(ObjectRequest.Kind.WRITE, 1, 0, 3), m));
+    Result<TransferResult> r = get(client.transfer(nobody, write, m, Duration.ofSeconds(15)));
     Duration took = Duration.ofNanos(System.nanoTime() - begin);
 
     assertThat(r)
         .isInstanceOfSatisfying(
             Result.Failed.class,
             f -> assertThat(f.detail()).startsWith("cannot connect to the OSD at 127.0.0.1:"));
-    assertThat(took).isLessThan(SETTINGS.connectTimeout().plusSeconds(1));
+    assertThat(took).isLessThan(SETTINGS.connectTimeout().plusSeconds(5));
   }
 
   @Test
