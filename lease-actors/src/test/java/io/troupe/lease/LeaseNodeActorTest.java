@@ -45,6 +45,10 @@ final class LeaseNodeActorTest {
           Duration.ofMillis(10),
           Duration.ofMillis(300));
 
+  /** The settings of node A, whose hand-over only a release can end within {@link #LIMIT}. */
+  private static final LeaseSettings LONG_HAND_OVER =
+      new LeaseSettings(SETTINGS.timing(), SETTINGS.limits(), SETTINGS.tick(), Duration.ofHours(1));
+
   private final ActorTestKit kit = ActorTestKit.create("leases");
   private final Map<NodeId, ActorRef<LeaseNodeCommand>> nodes = new ConcurrentHashMap<>();
   private final Set<NodeId> cutOff = ConcurrentHashMap.newKeySet();
@@ -77,7 +81,7 @@ final class LeaseNodeActorTest {
           kit.spawn(
               LeaseNodeActor.create(
                   n,
-                  SETTINGS,
+                  n.equals(A) ? LONG_HAND_OVER : SETTINGS,
                   new Peers(n),
                   Clock.systemUTC(),
                   // An early start time skips the mute period.
@@ -198,7 +202,7 @@ final class LeaseNodeActorTest {
     expect(watcher, LeaseReply.Wanted.class);
     end.expectNoMessage(Duration.ofMillis(50));
     node(A).tell(new LeaseNodeActor.Release(CELL, epoch));
-    end.expectMessageClass(Done.class, SETTINGS.handOverLimit().dividedBy(2));
+    end.expectMessageClass(Done.class, LIMIT);
     hold(A).expectMessageClass(LeaseReply.Refused.class, LIMIT);
 
     expect(hold(B), LeaseReply.Granted.class);
