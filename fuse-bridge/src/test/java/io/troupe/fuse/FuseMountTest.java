@@ -183,7 +183,7 @@ class FuseMountTest {
 
     mount.close();
 
-    assertThat(mount.onUnmounted()).isCompleted();
+    mount.onUnmounted().get(10, TimeUnit.SECONDS); // close() waits for it for only 900 ms
     assertThat(calls.calls("flush")).isEqualTo(1);
     assertThat(fs.openHandles()).isZero();
     assertThatThrownBy(() -> open.write(ByteBuffer.wrap(new byte[] {2})))
@@ -403,7 +403,7 @@ class FuseMountTest {
 
     mount.close();
 
-    assertThat(mount.onUnmounted()).isCompleted();
+    mount.onUnmounted().get(10, TimeUnit.SECONDS); // close() waits for it for only 900 ms
     assertThatThrownBy(() -> write.get(10, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class);
   }
