@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.fuse.memory.MemoryFileSystem;
 import io.troupe.fuse.memory.MemoryMountLauncher;
+import io.troupe.testkit.Eventually;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -275,6 +277,8 @@ class MountedOperationsTest {
 
   @Test
   void anUnlinkedFileLivesAsLongAsItIsOpen() throws IOException {
+    // A late RELEASE from an earlier test could free an inode and change the count.
+    Eventually.holds("no file is open", Duration.ofSeconds(20), () -> fs.openHandles() == 0);
     int before = fs.inodes();
     try (FileChannel c =
         FileChannel.open(
