@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimLsmDisk;
+import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -52,6 +54,7 @@ class CheckpointTest {
                 }
                 return number;
               });
+      Eventually.holds("a commit", Duration.ofSeconds(20), () -> store.stats().lastSequence() > 0);
       for (int i = 0; i < 4; i++) {
         long before = store.stats().lastSequence();
         long copied = store.checkpoint(directory.resolve("copy" + i));

@@ -11,8 +11,10 @@ import io.troupe.lsm.wal.Wal;
 import io.troupe.lsm.wal.WalFormat;
 import io.troupe.lsm.wal.WalSegments;
 import io.troupe.lsm.wal.WalTail;
+import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
@@ -77,8 +79,9 @@ class LogTailTest {
         store.commitAndWait(batch(store, i), Durability.SYNC);
       }
 
+      // The log thread completes a commit before it signals the tails.
+      Eventually.holds("three callbacks", Duration.ofSeconds(10), () -> notifications.get() >= 3);
       assertThat(store.failure()).isEmpty();
-      assertThat(notifications).hasValueGreaterThanOrEqualTo(3);
       assertThat(tail.poll()).isPresent();
     }
   }

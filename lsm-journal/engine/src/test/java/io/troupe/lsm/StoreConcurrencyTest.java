@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -43,6 +44,7 @@ class StoreConcurrencyTest {
       }
       StoreTest.commit(store, start);
 
+      var checkedOnce = new CountDownLatch(3);
       List<Future<Integer>> readers = new ArrayList<>();
       for (int reader = 0; reader < 3; reader++) {
         int kind = reader;
@@ -57,6 +59,9 @@ class StoreConcurrencyTest {
                       assertThat(snapshot.get(left, key(0))).isPresent();
                     }
                     checks++;
+                    // Virtual threads are not preempted, so two readers could starve the third.
+                    checkedOnce.countDown();
+                    assertThat(checkedOnce.await(20, TimeUnit.SECONDS)).isTrue();
                   }
                   return checks;
                 }));
