@@ -6,6 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
+import io.troupe.testkit.Eventually;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -112,6 +113,8 @@ final class PersistencePluginTest {
     for (int i = 1; i <= 230; i++) {
       add(ledger, "e" + i);
     }
+    KeyRange events = PersistenceKeyCodec.range("b", 0, Long.MAX_VALUE);
+    Eventually.holds("a deletion", TIMEOUT, () -> values("journal.events", events).size() < 230);
 
     restart();
 

@@ -44,6 +44,7 @@ public final class PersistenceTestNode implements AutoCloseable {
                     """
                     lsm-journal.store { wal-segment-size = 1MiB, memtable-size = 2MiB, reserve = 8MiB }
                     pekko.persistence.publish-plugin-commands = on
+                    pekko.test.single-expect-default = 15s
                     pekko.actor {
                       allow-java-serialization = off
                       serializers.refs = "io.troupe.lsm.pekko.RefSerializer"
