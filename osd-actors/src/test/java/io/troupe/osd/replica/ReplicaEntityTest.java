@@ -22,6 +22,7 @@ import io.troupe.osd.OsdSettings;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
+import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -49,6 +50,7 @@ final class ReplicaEntityTest {
   private static final OsdSettings SETTINGS =
       new OsdSettings(1 << 20, 0, 1 << 20, Duration.ofHours(1), 8, 4, 10, Duration.ofSeconds(3));
   private static final Duration SHORT_WAIT = Duration.ofMillis(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final ActorTestKit kit = ActorTestKit.create();
 
@@ -174,11 +176,11 @@ final class ReplicaEntityTest {
   }
 
   private static <T> void assertOk(TestProbe<Result<T>> probe) {
-    assertThat(probe.receiveMessage()).isInstanceOf(Result.Ok.class);
+    assertThat(probe.receiveMessage(TIMEOUT)).isInstanceOf(Result.Ok.class);
   }
 
   private static <T> void assertFailed(TestProbe<Result<T>> probe, Errno errno) {
-    assertThat(probe.receiveMessage())
+    assertThat(probe.receiveMessage(TIMEOUT))
         .isInstanceOfSatisfying(Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(errno));
   }
 
@@ -510,7 +512,7 @@ final class ReplicaEntityTest {
     write(0, 0, 0, 1).ok();
     store.hold(true);
     TestProbe<Result<Synced>> first = sync(true);
-    kit.createTestProbe().awaitAssert(() -> assertThat(store.heldCommits()).isOne());
+    Eventually.holds("the sync is held", TIMEOUT, () -> store.heldCommits() == 1);
     write(0, 0, 1, 2).ok();
     TestProbe<Result<Synced>> atOnce = sync(false);
     TestProbe<Result<Synced>> soon = sync(true);
@@ -544,13 +546,13 @@ final class ReplicaEntityTest {
   void incarnationSurvivesACleanStopButNotACrash() throws Exception {
     RecordingResponder write = write(0, 0, 0, 1);
     long incarnation = write.incarnation.get(5, TimeUnit.SECONDS);
-    assertThat(sync().receiveMessage())
+    assertThat(sync().receiveMessage(TIMEOUT))
         .isEqualTo(Result.ok(new Synced(incarnation, BootId.ID, true)));
     write(0, 0, 0, 2).ok();
     replica.tell(new ReplicaEntity.Stop());
     done.expectTerminated(replica, Duration.ofSeconds(5));
     replica = start(Runnable::run);
-    assertThat(sync().receiveMessage())
+    assertThat(sync().receiveMessage(TIMEOUT))
         .isEqualTo(Result.ok(new Synced(incarnation, BootId.ID, true)));
     assertThat(read(0, 0, 1).ok()).containsExactly(2);
 
@@ -558,7 +560,7 @@ final class ReplicaEntityTest {
     kit.stop(replica); // without a Stop, as if it had failed
     replica = start(Runnable::run);
 
-    assertThat(sync().receiveMessage())
+    assertThat(sync().receiveMessage(TIMEOUT))
         .isNotEqualTo(Result.ok(new Synced(incarnation, BootId.ID, true)));
     assertThat(read(0, 0, 1).ok()).containsExactly(2);
   }
@@ -573,6 +575,7 @@ final class ReplicaEntityTest {
     TestProbe<Result<Done>> truncate = truncate(1, 0);
     RecordingResponder waits = write(1, 0, 0, 1);
     truncate.expectNoMessage(SHORT_WAIT);
+    Eventually.holds("the truncate is held", TIMEOUT, () -> store.heldCommits() > 0);
     store.failHeld(StoreException.Kind.FAILED);
 
     assertFailed(truncate, Errno.EIO);
@@ -581,7 +584,7 @@ final class ReplicaEntityTest {
     store.hold(false);
     replica = start(Runnable::run);
     assertThat(read(0, 0, 1).ok()).containsExactly(1);
-    assertThat(sync().receiveMessage())
+    assertThat(sync().receiveMessage(TIMEOUT))
         .isInstanceOfSatisfying(
             Result.Ok.class,
             ok ->
@@ -607,14 +610,15 @@ final class ReplicaEntityTest {
   /** Otherwise the retried commit would grow until it is too large for the log. */
   @Test
   void dirtyObjectsAreBoundedWhileTheLogIsOverloaded() throws Exception {
+    write(0, 0, 0, 1).ok(); // waits until the entity has opened the file, which needs a commit
     store.refuse(Optional.of(StoreException.Kind.OVERLOADED));
     int most = 2 * SETTINGS.maxDirtyObjects();
     List<RecordingResponder> writes = new ArrayList<>();
-    write(0, 0, 0, 1).ok(); // waits until the entity has started
     for (int o = 0; o < 2 * most; o++) {
       writes.add(write(0, o, 0, 1));
       done.expectNoMessage(Duration.ofMillis(10)); // lets some retries run
     }
+    writes.getFirst().ok();
     assertThat(writes.stream().filter(w -> w.bytes.isDone())).hasSizeBetween(1, most);
 
     store.refuse(Optional.empty());
