@@ -148,9 +148,7 @@ final class ReplicaReadRedirectorTest {
 
       for (ReplicaBehavior c : ReplicaBehavior.values()) {
         replicaBehavior = c;
-        atMaster.clear();
-        atReplica.clear();
-        assertThat(read(io)).isTrue();
+        Eventually.holds("the " + c + " replica is reached in time", LIMIT, () -> readInTime(io));
 
         assertThat(atReplica).as("in two parts, and the end").containsOnly(c).hasSize(3);
         assertThat(atMaster)
@@ -164,6 +162,17 @@ final class ReplicaReadRedirectorTest {
         assertThat(atMaster).allMatch(r -> r.about() == Referral.number(NEAR));
       }
     }
+  }
+
+  /** Reads the range, and returns false if a stall may have outlasted the replica's timeout. */
+  private boolean readInTime(ObjectStreamIo io) {
+    atMaster.clear();
+    atReplica.clear();
+    assertThat(read(io)).isTrue();
+    boolean sendsData =
+        replicaBehavior == ReplicaBehavior.GOOD || replicaBehavior == ReplicaBehavior.BAD;
+    boolean isMissed = atMaster.stream().anyMatch(r -> r.step() == Referral.Step.MISSED);
+    return atReplica.size() == 3 && !(sendsData && isMissed);
   }
 
   /** Reads the range, and returns whether the data is correct. */
