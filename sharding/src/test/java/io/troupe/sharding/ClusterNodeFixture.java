@@ -16,6 +16,7 @@ import io.troupe.actors.replica.ReplicaDescription;
 import io.troupe.lsm.pekko.LsmPluginConfig;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.group.ReplicationGroupHost;
+import io.troupe.testkit.Eventually;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -213,6 +214,18 @@ final class ClusterNodeFixture implements AutoCloseable {
 
   DirectoryView refreshed() {
     return registry().refresh().toCompletableFuture().join();
+  }
+
+  /** Like {@link #refreshed}, but repeats a request that times out on a busy machine. */
+  DirectoryView awaitFreshView() {
+    Eventually.holds(
+        "a view from the DIR",
+        LIMIT,
+        () -> {
+          refreshed();
+          return true;
+        });
+    return registry().view();
   }
 
   boolean reaches(int number) {

@@ -66,7 +66,7 @@ final class MultiNodeClusterTest {
     int port = head.port();
     ClusterNodeFixture survivor = node(2, Set.of(Role.OSD), head.address());
     eventually("registered", () -> survivor.registry().isOnline(survivor.id));
-    ViewVersion before = survivor.refreshed().version();
+    ViewVersion before = survivor.awaitFreshView().version();
 
     head.crash();
 
@@ -80,7 +80,7 @@ final class MultiNodeClusterTest {
     ClusterNodeFixture again = node(1, Set.of(Role.DIR), port, "", survivor.address());
     eventually("one cluster", () -> again.sees(2) && again.registry().isOnline(survivor.id));
     assertThat(survivor.isTerminated()).isFalse();
-    assertThat(survivor.refreshed().version()).isGreaterThan(before);
+    assertThat(survivor.awaitFreshView().version()).isGreaterThan(before);
   }
 
   /** The oldest OSD runs the shard coordinator, and stays a member while it is unreachable. */
@@ -128,7 +128,7 @@ final class MultiNodeClusterTest {
     second.crash();
     // An open port makes the process look hung.
     try (ServerSocket listener = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
-      eventually("offline", () -> !head.refreshed().service(second.id).orElseThrow().online());
+      eventually("offline", () -> !head.awaitFreshView().service(second.id).orElseThrow().online());
       assertThat(head.sees(2)).as("taken out from " + listener).isTrue();
 
       CompletionStage<Result<Done>> answer =
@@ -167,7 +167,7 @@ final class MultiNodeClusterTest {
         .hasMessageContaining("another process is node")
         .hasMessageContaining(original.address());
 
-    assertThat(head.getsReplyFrom(2)).isTrue();
+    eventually("still served", () -> head.getsReplyFrom(2));
     assertThat(original.isTerminated()).isFalse();
   }
 

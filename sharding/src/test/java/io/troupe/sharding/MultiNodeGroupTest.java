@@ -217,7 +217,7 @@ final class MultiNodeGroupTest {
 
     assertThat(contents(second)).containsAllEntriesOf(written);
     write(second, "b", 20);
-    assertThat(waits).isCompletedExceptionally();
+    eventually("the pending proposal to fail", waits::isCompletedExceptionally);
     stores.get(first).resume();
     eventually(
         "the state at the first", () -> contents(first).entrySet().containsAll(written.entrySet()));

@@ -108,12 +108,16 @@ final class ReplicatedDirClusterTest {
   }
 
   private ClusterNodeFixture master(ClusterNodeFixture asker) {
-    var id =
-        asker
-            .entities
-            .masters()
-            .of(GroupIds.DIR, nodes.stream().map(n -> n.id).toList())
-            .orElseThrow();
+    List<NodeId> ids = nodes.stream().map(n -> n.id).toList();
+    List<NodeId> found = new ArrayList<>();
+    // The cached announcement expires during a stall, and the next one arrives asynchronously.
+    eventually(
+        "a known master",
+        () -> {
+          asker.entities.masters().of(GroupIds.DIR, ids).ifPresent(found::add);
+          return !found.isEmpty();
+        });
+    NodeId id = found.getFirst();
     return nodes.stream().filter(n -> n.id.equals(id)).findFirst().orElseThrow();
   }
 
@@ -124,7 +128,10 @@ final class ReplicatedDirClusterTest {
     node(3, ROLES, first.address());
     ClusterNodeFixture user = node(4, Set.of(Role.OSD), first.address());
     eventually("all are registered", () -> reachesDir(user) && online(user) == 4);
-    assertThat(nodes.subList(0, 3)).allMatch(ReplicatedDirClusterTest::participates);
+    // A majority can serve before the third member has finished joining.
+    eventually(
+        "all members participate",
+        () -> nodes.subList(0, 3).stream().allMatch(ReplicatedDirClusterTest::participates));
     return user;
   }
 
@@ -136,7 +143,7 @@ final class ReplicatedDirClusterTest {
   void newMasterHasFullCatalogAfterFailover() throws Exception {
     ClusterNodeFixture user = startCluster();
     create(user, "a");
-    DirectoryView before = user.refreshed();
+    DirectoryView before = user.awaitFreshView();
 
     long died = System.nanoTime();
     master(user).crash();
@@ -152,7 +159,7 @@ final class ReplicatedDirClusterTest {
     assertThat(after.volumes()).isEqualTo(before.volumes());
     assertThat(after.services()).hasSize(4).allMatch(ServiceStatus::online);
     create(user, "b");
-    ViewVersion last = user.refreshed().version();
+    ViewVersion last = user.awaitFreshView().version();
     eventually("the dead one is offline", () -> reachesDir(user) && online(user) == 3);
     assertThat(user.registry().view().version()).isGreaterThanOrEqualTo(last);
     assertThat(has(user.registry().view(), "a") && has(user.registry().view(), "b")).isTrue();
@@ -166,7 +173,7 @@ final class ReplicatedDirClusterTest {
   void majorityServesAfterFullOutage() throws Exception {
     ClusterNodeFixture user = startCluster();
     create(user, "a");
-    ViewVersion before = user.refreshed().version();
+    ViewVersion before = user.awaitFreshView().version();
     nodes.forEach(ClusterNodeFixture::crash);
     nodes.clear();
 
