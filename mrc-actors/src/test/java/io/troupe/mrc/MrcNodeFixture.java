@@ -21,11 +21,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.apache.pekko.actor.ActorIdentity;
+import org.apache.pekko.actor.Identify;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /** A node's ActorSystem with the real persistence plugins over a directory, and manual timers. */
 public final class MrcNodeFixture implements AutoCloseable {
@@ -80,6 +83,16 @@ public final class MrcNodeFixture implements AutoCloseable {
 
   public void advanceTime(Duration duration) {
     time.timePasses(duration);
+  }
+
+  /** Waits until an actor has started and handled its queued messages, which may set timers. */
+  public void awaitHandled(ActorRef<?> actor) {
+    TestProbe<ActorIdentity> identities = probe();
+    // The second round follows the messages that the actor sent to itself during the first.
+    for (int round = 0; round < 2; round++) {
+      Adapter.toClassic(actor).tell(new Identify(round), Adapter.toClassic(identities.ref()));
+      identities.expectMessageClass(ActorIdentity.class, TIMEOUT);
+    }
   }
 
   /** Stops an actor and waits until it has. */

@@ -688,6 +688,7 @@ final class FileEntityTest {
     assertThat(answer()).isEqualTo(withPendingTruncate(100, 1, 100));
 
     for (int i = 0; i < 2; i++) {
+      node.awaitHandled(entity); // the entity schedules the retry after the failed attempt
       node.advanceTime(Duration.ofSeconds(1));
       describe(withPendingTruncate(100, 1, 100));
       expectOsdTruncates(1, 100, i == 0 ? Result.failed(Errno.ENOSPC, "disk") : DONE, DONE);

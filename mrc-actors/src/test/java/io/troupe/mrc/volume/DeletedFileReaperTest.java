@@ -180,6 +180,7 @@ final class DeletedFileReaperTest {
 
   /** Asserts that the reaper sends no OSD request after it has handled its messages. */
   private void expectNoDelete() {
+    node.awaitHandled(reaper);
     entityProbes.replicas.expectNoMessage(Duration.ofMillis(50));
   }
 
@@ -231,6 +232,7 @@ final class DeletedFileReaperTest {
     kill();
     reaper = reaper(entityProbes.volume.ref(), SETTINGS);
     begin();
+    node.awaitHandled(reaper);
     long first = garbage(FIRST);
     reaper.tell(
         new DeletedFileReaper.Discarded(new NamespaceReader(PARTITION, records).garbage(0, 10)));

@@ -79,6 +79,7 @@ final class StartupRequestStashTest {
       TestProbe<Result<Attributes>> late = node.probe();
       volume.tell(makeDirectory("late", late.ref()));
       entityProbes.lease.expectMessageClass(LeaseCommand.Acquire.class, MrcNodeFixture.TIMEOUT);
+      node.awaitHandled(volume); // the renewal timer starts after the first request
       // the second lease request follows the mkdir
       node.advanceTime(SETTINGS.leaseDuration().dividedBy(3));
       LeaseCommand.Acquire asked =

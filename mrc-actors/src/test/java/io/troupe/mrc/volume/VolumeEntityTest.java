@@ -294,6 +294,7 @@ final class VolumeEntityTest {
     asked
         .replyTo()
         .tell(new LeaseReply.Refused(asked.cell(), "another has it", VolumeEntityFixture.NOW));
+    node.awaitHandled(volume.entity()); // the renewal timer starts after the first request
     usage.expectNoMessage(Duration.ofMillis(20));
 
     node.advanceTime(VolumeEntityFixture.LEASE.dividedBy(3));
