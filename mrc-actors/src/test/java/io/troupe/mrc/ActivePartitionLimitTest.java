@@ -67,7 +67,7 @@ final class ActivePartitionLimitTest {
 
   private Errno answerOf(ActorRef<VolumeCommand> volume) {
     volume.tell(new VolumeCommand.GetIncarnation(answers.ref()));
-    return ((Result.Failed<Incarnation>) answers.receiveMessage()).errno();
+    return ((Result.Failed<Incarnation>) answers.receiveMessage(MrcNodeFixture.TIMEOUT)).errno();
   }
 
   private void terminate(ActorRef<VolumeCommand> volume, VolumeCommand last) {

@@ -266,9 +266,9 @@ final class ReopenAfterRestartTest {
 
     assertThat(clients.reportLocks(1, a, other, List.of(), taken, free))
         .isEqualTo(LocksTold.UNSETTLED);
-    one.expectMessage(reportRequest);
+    one.expectMessage(MrcNodeFixture.TIMEOUT, reportRequest);
     clients.reportLocks(1, a, one, List.of(lock(0, 9)));
-    other.expectMessage(reportRequest);
+    other.expectMessage(MrcNodeFixture.TIMEOUT, reportRequest);
     assertThat(clients.reportLocks(2, a, other, List.of(), taken, free))
         .isEqualTo(new LocksTold(true, List.of(2L), List.of(1L), List.of()));
     assertFailed(Errno.ENOLCK, clients.claimLocks(a, one));
