@@ -162,7 +162,7 @@ public final class OsdDrainer {
   }
 
   /** Starts no further migrations and resets the state. Running migrations continue. */
-  public void cancel() {
+  public synchronized void cancel() {
     isEnabled = false;
     state = DrainState.INITIAL;
   }
@@ -178,7 +178,7 @@ public final class OsdDrainer {
   private void round() {
     Optional<String> unavailableReason = mrcClient.unavailableReason();
     if (unavailableReason.isPresent()) {
-      state = new DrainState(false, unavailableReason);
+      finish(new DrainState(false, unavailableReason));
       isRoundRunning.set(false);
       return;
     }
@@ -189,12 +189,18 @@ public final class OsdDrainer {
         move(partition, round, free);
       }
       free.acquire(MAX_CONCURRENT_FILES);
-      DrainState outcome = round.state(mrcClient);
-      state = isEnabled ? outcome : DrainState.INITIAL;
+      finish(round.state(mrcClient));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
       isRoundRunning.set(false);
+    }
+  }
+
+  /** Ignores a round that was cut short, because it has not seen all files. */
+  private synchronized void finish(DrainState outcome) {
+    if (isEnabled) {
+      state = outcome;
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.junit.jupiter.api.AfterEach;
@@ -36,6 +37,9 @@ final class OsdDrainerTest {
     /** Whether each round's first request to a partition fails. */
     volatile boolean failsFirstRequest;
 
+    /** Runs on a round's thread before it lists any file. */
+    volatile Runnable onRound = () -> {};
+
     final Set<PartitionId> known = ConcurrentHashMap.newKeySet();
 
     @Override
@@ -50,6 +54,7 @@ final class OsdDrainerTest {
 
     @Override
     public List<PartitionId> partitions() {
+      onRound.run();
       known.clear();
       return List.of(new PartitionId(VOLUME, 0), new PartitionId(VOLUME, 1));
     }
@@ -139,6 +144,31 @@ final class OsdDrainerTest {
 
     osdDrainer.cancel();
     assertThat(osdDrainer.isDone()).isFalse();
+  }
+
+  @Test
+  void finishedDrainStaysFinishedIfTheNodeStopsDuringARecheck() throws InterruptedException {
+    awaitEmpty();
+    CompletableFuture<Thread> recheck = new CompletableFuture<>();
+    CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+    fakeMrcClient.onRound =
+        () -> {
+          recheck.complete(Thread.currentThread());
+          stopped.join();
+        };
+    Eventually.holds(
+        "a recheck begins",
+        TIMEOUT,
+        () -> {
+          osdDrainer.begin(true);
+          return recheck.isDone();
+        });
+
+    osdDrainer.stop();
+    stopped.complete(true);
+
+    assertThat(recheck.join().join(TIMEOUT)).isTrue();
+    assertThat(osdDrainer.isDone()).isTrue();
   }
 
   @Test
