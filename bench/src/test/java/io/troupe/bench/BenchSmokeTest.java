@@ -115,7 +115,7 @@ final class BenchSmokeTest {
 
   @Test
   void runsLeasesBenchmark() throws IOException {
-    var rows = rowsOf("leases", "--cells", "50", "--lease", "1");
+    var rows = rowsOf("leases", "--cells", "50", "--lease", "4");
 
     assertThat(rows).hasSize(2);
   }
