@@ -120,6 +120,7 @@ public final class OsdDrainer {
   private final int maxIdlePolls;
   private final AtomicBoolean isRoundRunning = new AtomicBoolean();
   private volatile boolean isEnabled;
+  private boolean isStopped;
   private volatile DrainState state = DrainState.INITIAL;
 
   /** Consecutive checks that found data although no file is placed here. */
@@ -151,7 +152,10 @@ public final class OsdDrainer {
    *
    * @param hasContent the OSD still has data, possibly of files that are being deleted
    */
-  public void begin(boolean hasContent) {
+  public synchronized void begin(boolean hasContent) {
+    if (isStopped) {
+      return;
+    }
     isEnabled = true;
     orphanChecks = state.isDone() && hasContent ? orphanChecks + 1 : 0;
     // An MRC may have placed a file here before it learned of the drain. Recheck with backoff.
@@ -171,7 +175,8 @@ public final class OsdDrainer {
    * Starts no further migrations, because the node is stopping. The state is kept: heartbeats still
    * report it, and the last one records permanently whether the OSD was empty.
    */
-  public void stop() {
+  public synchronized void stop() {
+    isStopped = true;
     isEnabled = false;
   }
 
@@ -216,6 +221,9 @@ public final class OsdDrainer {
         }
         case Result.Ok<FilesFound>(FilesFound found) -> {
           round.found(found.inodes().size());
+          if (!found.inodes().isEmpty() && state.isDone()) {
+            state = DrainState.INITIAL; // now, because the node may stop before the round ends
+          }
           for (long inode : found.inodes()) {
             free.acquire();
             FileId file = new FileId(partition.volume(), inode);

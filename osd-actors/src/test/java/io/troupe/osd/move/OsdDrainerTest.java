@@ -165,10 +165,30 @@ final class OsdDrainerTest {
         });
 
     osdDrainer.stop();
+    files(1);
+    osdDrainer.begin(true); // the node's timer still fires
     stopped.complete(true);
 
     assertThat(recheck.join().join(TIMEOUT)).isTrue();
     assertThat(osdDrainer.isDone()).isTrue();
+    assertThat(fakeMrcClient.asked).isEmpty();
+  }
+
+  @Test
+  void aRecheckThatFindsAFileResumesTheDrainAtOnce() {
+    awaitEmpty();
+    fakeMrcClient.refused.put(1L, Result.ok(new ReplicasStatus(1, 0, 5))); // keeps the round busy
+    fakeMrcClient.files.add(1L);
+
+    Eventually.holds(
+        "the drain is no longer finished",
+        TIMEOUT,
+        () -> {
+          osdDrainer.begin(true);
+          return !osdDrainer.isDone();
+        });
+
+    assertThat(osdDrainer.blockedReason()).isEmpty();
   }
 
   @Test
