@@ -221,9 +221,12 @@ class ClientRequestConnectionTest {
                 blocking)) {
       // On a busy machine, the greeting may already have suspended inline execution.
       Eventually.holds(
-          "a slow request runs inline, and the next one does not",
+          "requests run inline until one has been slow",
           LIMIT,
-          () -> link.ask(slow, LIMIT).get()[0] == 1 && link.ask(quick, LIMIT).get()[0] == 0);
+          () ->
+              link.ask(quick, LIMIT).get()[0] == 1
+                  && link.ask(slow, LIMIT).get()[0] == 1
+                  && link.ask(quick, LIMIT).get()[0] == 0);
     }
   }
 }
