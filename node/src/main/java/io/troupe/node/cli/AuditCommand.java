@@ -50,7 +50,8 @@ final class AuditCommand implements Callable<Integer> {
   @Option(
       names = "--numbers",
       description =
-          "print inode numbers where the log has no path, instead of searching the volume")
+          "print inode numbers for entries without a recorded path, instead of"
+ + " searching the volume for the path")
   private boolean numbers;
 
   @Option(names = "--json", description = "print one JSON object per entry")

@@ -12,7 +12,8 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "list",
     description =
-        "List the nodes with role dir, the master, and how far each member has caught up.",
+        "List the nodes with role dir, which of them is master, and how far each"
+ + " replica of the cluster registry has caught up.",
     mixinStandardHelpOptions = true)
 final class DirMemberListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable DirMembershipCommand parent;

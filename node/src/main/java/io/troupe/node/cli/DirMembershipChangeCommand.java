@@ -42,7 +42,7 @@ abstract class DirMembershipChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "move",
-      description = "Make another member the master of the DIR.",
+      description = "Make another replica of the cluster registry (DIR) its master.",
       mixinStandardHelpOptions = true)
   static final class Move extends SingleNodeCommand {
     @Override
@@ -53,7 +53,7 @@ abstract class DirMembershipChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "add",
-      description = "Add a node to the members of the DIR.",
+      description = "Add a replica of the cluster registry (DIR) on a node with role dir.",
       mixinStandardHelpOptions = true)
   static final class Add extends SingleNodeCommand {
     @Override
@@ -64,7 +64,8 @@ abstract class DirMembershipChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "remove",
-      description = "Remove a member of the DIR. The last member cannot be removed.",
+      description = "Remove a node's replica of the cluster registry (DIR). The last replica"
+ + " cannot be removed.",
       mixinStandardHelpOptions = true)
   static final class Remove extends SingleNodeCommand {
     @Override
@@ -75,13 +76,14 @@ abstract class DirMembershipChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "replace",
-      description = "Replace a member of the DIR with another node. The old member may be offline.",
+      description = "Move a replica of the cluster registry (DIR) to another node. The old node"
+ + " may be offline.",
       mixinStandardHelpOptions = true)
   static final class Replace extends DirMembershipChangeCommand {
     @Parameters(
         index = "0",
         paramLabel = "OLD",
-        description = "the member to replace: its UUID, a prefix of the UUID, or its address")
+        description = "the node to replace: its UUID, a prefix of the UUID, or its address")
     private String old = "";
 
     @Parameters(

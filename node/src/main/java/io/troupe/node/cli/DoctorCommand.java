@@ -33,7 +33,7 @@ final class DoctorCommand implements Callable<Integer> {
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "data directory to check (default: that of troupe up, if it exists)")
+      description = "data directory to check (default: the one that troupe up uses, if it exists)")
   private @Nullable Path data;
 
   @Option(names = "--port", paramLabel = "PORT", description = "port on which a node is to listen")

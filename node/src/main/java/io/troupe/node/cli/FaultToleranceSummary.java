@@ -44,7 +44,7 @@ final class FaultToleranceSummary {
     view.keepers().filter(group -> dir >= 3).ifPresent(groups::add);
     return "This volume survives the loss of any "
         + Pluralizer.count(((dir < 3 ? voters : Math.min(voters, dir)) - 1) / 2, "node")
-        + (dir < 3 ? " except a DIR node, which takes 3 DIR replicas" : "")
+        + (dir < 3 ? " except a DIR node; surviving that requires 3 DIR replicas" : "")
         + counts
         + caveat(groups, view);
   }

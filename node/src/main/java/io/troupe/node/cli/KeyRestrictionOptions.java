@@ -60,8 +60,8 @@ final class KeyRestrictionOptions {
   @Option(
       names = "--trusted",
       description =
-          "trust the client like a node, which clients of release 0.1 require; cannot be"
-              + " combined with restrictions")
+          "give the client the full privileges of a node; needed for clients of release"
+ + " 0.1, and cannot be combined with restrictions")
   private boolean isTrusted;
 
   static final class MapConverter implements ITypeConverter<IdMap> {

@@ -84,8 +84,8 @@ final class LegacyRemount {
           .filter(Path::isAbsolute)
           .anyMatch(new MountPathFilter(mount)::contains)) {
         return Optional.of(
-            "its PATH leads into the mount, which would hang the takeover of its version;"
-                + " unmount it and mount it again");
+            "its PATH leads into the mount, so a process that replaces this older release"
+ + " would hang; unmount the volume and mount it again");
       }
       return trial(words.subList(COMMAND_INDEX, words.size()), child);
     }

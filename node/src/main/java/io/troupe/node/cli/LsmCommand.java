@@ -11,7 +11,8 @@ import picocli.CommandLine.Spec;
 /** {@code troupe lsm}: inspects and repairs a store that no process has open. */
 @Command(
     name = "lsm",
-    description = "Inspect and repair the LSM store of a stopped node.",
+    description = "Inspect and repair a stopped node's LSM store, the database that holds its"
+ + " metadata and object index.",
     mixinStandardHelpOptions = true,
     subcommands = {
       LsmVerifyCommand.class,

@@ -10,8 +10,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "verify",
     description =
-        "Read the whole store and report any damage. Notes describe harmless leftovers of"
-            + " a crash. Exit status 1 if the store is damaged.",
+        "Read the whole store and report any damage. Lines marked as notes describe"
+ + " harmless leftovers of a crash. Exit status 1 if the store is damaged.",
     mixinStandardHelpOptions = true)
 final class LsmVerifyCommand implements Callable<Integer> {
   /** The file that identifies the store's node. The engine reports it as unknown. */

@@ -49,7 +49,7 @@ abstract class MembershipChangeCommand implements Callable<Integer> {
               return new ProgressPoller.Progress(
                   now.text(), now.groups().stream().allMatch(requestedGroupChange.isApplied()));
             });
-        System.out.println(targetName() + " is as it was wanted");
+        System.out.println(targetName() + " is as it was wanted: the change is complete");
       }
     }
     return 0;

@@ -33,8 +33,8 @@ record MountedPath(Path real, TroupeMountTable.Mount mount) {
     if (!inode.equals(known.inode())) {
       throw new CommandFailure(
           real
-              + " does not match the file at that path in this cluster; pass the mount's cluster"
-              + " with --node");
+              + " does not match the file at that path in this cluster; if the mount belongs"
+ + " to another cluster, name one of its nodes with --node");
     }
     return known;
   }

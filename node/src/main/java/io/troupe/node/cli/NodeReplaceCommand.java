@@ -25,9 +25,10 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "replace",
     description =
-        "Replace a permanently lost node. NEW takes its place in the DIR and in all"
-            + " partitions, OLD is decommissioned, and its replicas are rebuilt. Its"
-            + " unreplicated files fail with EIO. If interrupted, run it again.",
+        "Replace a permanently lost node. NEW takes the place of OLD in the cluster"
+ + " registry (DIR) and in all metadata partitions. OLD is decommissioned, its"
+ + " data replicas are rebuilt, and its unreplicated files fail with EIO. If the"
+ + " command is interrupted, run it again.",
     mixinStandardHelpOptions = true)
 final class NodeReplaceCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RunNodeCommand parent;
@@ -52,7 +53,8 @@ final class NodeReplaceCommand implements Callable<Integer> {
   @Parameters(
       index = "1",
       paramLabel = "NEW",
-      description = "a running node with the same roles, named in the same way")
+      description = "a running node with the same roles: its UUID, a prefix of the UUID, or its"
+ + " address")
   private String newName = "";
 
   @Override

@@ -118,7 +118,7 @@ record NodeReplacementStatus(DirectoryView view, NodeId old, NodeId successor) {
   String progress(List<PartitionStatus> reports) {
     List<ReplicationGroupInfo> pending = pending();
     if (pending.isEmpty()) {
-      return "no group is left to copy";
+      return "no replicas are left to rebuild";
     }
     Set<PartitionId> logs =
         pending.stream().flatMap(g -> g.log().stream()).collect(Collectors.toSet());

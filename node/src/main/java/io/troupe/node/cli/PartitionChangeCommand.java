@@ -21,8 +21,8 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
       paramLabel = "VOLUME[/N]",
       converter = PartitionName.Converter.class,
       description =
-          "the partition; N defaults to 0, or for replace to all partitions of which OLD is"
-              + " a member")
+          "the volume and the number of its metadata partition (default: partition 0;"
+ + " for troupe partition replace, all partitions on the old node)")
   private PartitionName partition = new PartitionName("");
 
   @Override
@@ -80,7 +80,8 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "move",
-      description = "Make another member the master of a partition.",
+      description = "Make another replica of a metadata partition its master, which serves the"
+ + " clients.",
       mixinStandardHelpOptions = true)
   static final class Move extends SingleNodeCommand {
     @Override
@@ -91,7 +92,7 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "add",
-      description = "Add an MRC to the members of a partition.",
+      description = "Add a replica of a metadata partition on a node with role mrc.",
       mixinStandardHelpOptions = true)
   static final class Add extends SingleNodeCommand {
     @Override
@@ -102,7 +103,8 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "remove",
-      description = "Remove a member of a partition. The last member cannot be removed.",
+      description = "Remove a node's replica of a metadata partition. The last replica cannot be"
+ + " removed.",
       mixinStandardHelpOptions = true)
   static final class Remove extends SingleNodeCommand {
     @Override
@@ -114,13 +116,14 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
   @Command(
       name = "replace",
       description =
-          "Replace a member of a partition with another MRC. The old member may be offline.",
+          "Move a replica of a metadata partition to another node. The old node may be"
+ + " offline.",
       mixinStandardHelpOptions = true)
   static final class Replace extends PartitionChangeCommand {
     @Parameters(
         index = "1",
         paramLabel = "OLD",
-        description = "the member to replace: its UUID, a prefix of the UUID, or its address")
+        description = "the node to replace: its UUID, a prefix of the UUID, or its address")
     private String old = "";
 
     @Parameters(

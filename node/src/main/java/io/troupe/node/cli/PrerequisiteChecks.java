@@ -56,7 +56,7 @@ final class PrerequisiteChecks {
     require(
         free > SHARED_BYTES,
         "shared memory: " + ByteSize.format(free) + " free in " + directory,
-        "object streams need 256 MiB; start containers with --shm-size=1g");
+        "connections to OSDs need 256 MiB; start containers with --shm-size=1g");
     if (systemd.deletesAtLogout(directory.toRealPath(), ProcessUser.current().uid())) {
       recommend(
           false,
@@ -78,7 +78,8 @@ final class PrerequisiteChecks {
       recommend(
           systemd.waitsForClockAtBoot(),
           "units wait for the clock at boot",
-          "they do not; on nodes, enable systemd-time-wait-sync, or chrony-wait with chrony");
+          "services can start before the clock is synchronized; on nodes, enable"
+ + " systemd-time-wait-sync, or chrony-wait with chrony");
     }
   }
 
@@ -125,7 +126,8 @@ final class PrerequisiteChecks {
     recommend(
         disk.getUsableSpace() > FREE_BYTES,
         what + ": " + ByteSize.format(disk.getUsableSpace()) + " free",
-        "a node reserves part of this space for deletions; use a larger disk");
+        "a node reserves part of this space so that deletions work on a full disk;"
+ + " use a larger disk");
     if (Files.exists(directory.resolve("node.lock"))) {
       recommend(
           !DataDirectoryPermissions.isAccessibleToOthers(directory),

@@ -31,9 +31,11 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "recover",
     description =
-        "Continue with the last replica after a majority is permanently lost. Run it on the"
-            + " stopped surviving node. It covers the DIR, partitions and replica sets, shows"
-            + " what may be lost, and asks for confirmation. The lost nodes can never rejoin.",
+        "Continue with the last replica after a majority is permanently lost. Stop"
+ + " the surviving node, and run this command on its machine. The command"
+ + " recovers the cluster registry (DIR), metadata and file data. It first shows"
+ + " what may be lost, and asks for confirmation. The lost nodes can never"
+ + " rejoin.",
     mixinStandardHelpOptions = true)
 final class RecoverCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
@@ -99,7 +101,8 @@ final class RecoverCommand implements Callable<Integer> {
       }
       if (report.recoverable().isEmpty() && !report.findings().isEmpty()) {
         throw new CommandFailure(
-            "this node cannot recover any of these groups; nothing was changed");
+            "this node cannot recover any of these groups of replicas; nothing was"
+ + " changed");
       }
     }
     return 0;

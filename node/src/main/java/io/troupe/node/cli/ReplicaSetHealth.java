@@ -227,8 +227,8 @@ final class ReplicaSetHealth {
                     view.sets().size(),
                     FaultToleranceSummary.witnessRemedy(view)
                         .orElse(
-                            "a missing witness is added now, an offline one is replaced after"
-                                + " troupe.osd.replace-after")));
+                            "a witness (a third OSD that only votes) is added at once if a set has none,"
+ + " and an offline one is replaced after troupe.osd.replace-after")));
   }
 
   /** Warns about replicas that share a host or zone. */

@@ -53,15 +53,16 @@ final class RunNodeCommand implements Callable<Integer> {
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "data directory (default with --join: that of troupe up)")
+      description = "data directory (default with --join: $XDG_DATA_HOME/troupe or"
+ + " ~/.local/share/troupe)")
   private @Nullable Path data;
 
   @Option(
       names = "--join",
       paramLabel = "TOKEN",
       description =
-          "join a secured cluster with a token from troupe invite, or @FILE to read it from"
-              + " a file; the option can stay for later starts")
+          "join a secured cluster with a token from troupe invite, or @FILE to read it"
+ + " from a file; you can leave the option in place after the node has joined")
   private @Nullable String join;
 
   @Option(

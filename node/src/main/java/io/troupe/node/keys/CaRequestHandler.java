@@ -213,8 +213,9 @@ public final class CaRequestHandler {
     if (certificateSubject.grant().isPresent() && clusterPeers.protocol() < Protocol.GRANTS) {
       // An older node would mistake the key for an externally issued one, and trust it fully.
       throw new IllegalArgumentException(
-          "the cluster has not started yet, or some of its nodes run an earlier version of"
-              + " Troupe; until then, keys can only be created with --trusted");
+          "the cluster has not started yet, or some of its nodes run an earlier version"
+ + " of Troupe; until all nodes run release 0.2 or later, keys can only be"
+ + " created with --trusted");
     }
     if (!issuedKeyRegistry.activeKeysNamed(name).isEmpty()) {
       throw new IllegalArgumentException(
