@@ -55,7 +55,7 @@ final class ClusterHealthWarnings {
                   s.clockAheadSeconds() > 0 ? "ahead" : "behind"));
     }
     r.storageFault()
-        .ifPresent(fault -> lines.add("node " + r.address() + " cannot keep replicas because its storage is failing: " + fault));
+        .ifPresent(fault -> lines.add("node " + r.address() + " cannot keep replicas: " + fault));
     if (r.damagedObjects() > 0) {
       lines.add(
           ("%d damaged objects are on node %s; its log names the files (event=damaged-file):"

@@ -49,7 +49,8 @@ abstract class MembershipChangeCommand implements Callable<Integer> {
               return new ProgressPoller.Progress(
                   now.text(), now.groups().stream().allMatch(requestedGroupChange.isApplied()));
             });
-        System.out.println(targetName() + " is as it was wanted: the change is complete");
+        System.err.println("The requested change is complete");
+        System.out.println(targetName() + " is as it was wanted"); // scripts wait for this line
       }
     }
     return 0;
