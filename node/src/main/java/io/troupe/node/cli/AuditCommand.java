@@ -51,7 +51,7 @@ final class AuditCommand implements Callable<Integer> {
       names = "--numbers",
       description =
           "print inode numbers for entries without a recorded path, instead of"
- + " searching the volume for the path")
+              + " searching the volume for the path")
   private boolean numbers;
 
   @Option(names = "--json", description = "print one JSON object per entry")

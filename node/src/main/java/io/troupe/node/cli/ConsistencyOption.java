@@ -14,9 +14,9 @@ final class ConsistencyOption {
       converter = Converter.class,
       description =
           "strict: every call sees all earlier changes of all mounts; close-to-open: an"
- + " open sees the data of closed files, and metadata may be one second old;"
- + " relaxed: metadata may be as old as troupe.gateway.staleness, and stays"
- + " readable while the metadata servers have no quorum (default: strict)")
+              + " open sees the data of closed files, and metadata may be one second old;"
+              + " relaxed: metadata may be as old as troupe.gateway.staleness, and stays"
+              + " readable while the metadata servers have no quorum (default: strict)")
   private Consistency consistency = Consistency.STRICT;
 
   static final class Converter implements ITypeConverter<Consistency> {

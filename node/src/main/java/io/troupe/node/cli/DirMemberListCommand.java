@@ -13,7 +13,7 @@ import picocli.CommandLine.ParentCommand;
     name = "list",
     description =
         "List the nodes with role dir, which of them is master, and how far each"
- + " replica of the cluster registry has caught up.",
+            + " replica of the cluster registry has caught up.",
     mixinStandardHelpOptions = true)
 final class DirMemberListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable DirMembershipCommand parent;

@@ -64,8 +64,9 @@ abstract class DirMembershipChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "remove",
-      description = "Remove a node's replica of the cluster registry (DIR). The last replica"
- + " cannot be removed.",
+      description =
+          "Remove a node's replica of the cluster registry (DIR). The last replica"
+              + " cannot be removed.",
       mixinStandardHelpOptions = true)
   static final class Remove extends SingleNodeCommand {
     @Override
@@ -76,8 +77,9 @@ abstract class DirMembershipChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "replace",
-      description = "Move a replica of the cluster registry (DIR) to another node. The old node"
- + " may be offline.",
+      description =
+          "Move a replica of the cluster registry (DIR) to another node. The old node"
+              + " may be offline.",
       mixinStandardHelpOptions = true)
   static final class Replace extends DirMembershipChangeCommand {
     @Parameters(

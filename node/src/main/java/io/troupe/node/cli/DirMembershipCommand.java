@@ -9,8 +9,8 @@ import picocli.CommandLine.Spec;
 /** {@code troupe directory}: shows and changes the members of the DIR. */
 @Command(
     name = "directory",
-    description = "Show and change which nodes replicate the DIR, the registry of nodes and"
- + " volumes.",
+    description =
+        "Show and change which nodes replicate the DIR, the registry of nodes and" + " volumes.",
     mixinStandardHelpOptions = true,
     subcommands = {
       DirMemberListCommand.class,

@@ -61,7 +61,7 @@ final class KeyRestrictionOptions {
       names = "--trusted",
       description =
           "give the client the full privileges of a node; needed for clients of release"
- + " 0.1, and cannot be combined with restrictions")
+              + " 0.1, and cannot be combined with restrictions")
   private boolean isTrusted;
 
   static final class MapConverter implements ITypeConverter<IdMap> {

@@ -85,7 +85,7 @@ final class LegacyRemount {
           .anyMatch(new MountPathFilter(mount)::contains)) {
         return Optional.of(
             "its PATH leads into the mount, so a process that replaces this older release"
- + " would hang; unmount the volume and mount it again");
+                + " would hang; unmount the volume and mount it again");
       }
       return trial(words.subList(COMMAND_INDEX, words.size()), child);
     }

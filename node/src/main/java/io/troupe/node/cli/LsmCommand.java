@@ -11,8 +11,9 @@ import picocli.CommandLine.Spec;
 /** {@code troupe lsm}: inspects and repairs a store that no process has open. */
 @Command(
     name = "lsm",
-    description = "Inspect and repair a stopped node's LSM store, the database that holds its"
- + " metadata and object index.",
+    description =
+        "Inspect and repair a stopped node's LSM store, the database that holds its"
+            + " metadata and object index.",
     mixinStandardHelpOptions = true,
     subcommands = {
       LsmVerifyCommand.class,

@@ -33,8 +33,8 @@ final class LsmRepairCommand implements Callable<Integer> {
   @Option(
       names = "--name",
       paramLabel = "ID=NAME",
-      description = "name the index (column family) with this id, if the damage has destroyed its"
- + " name")
+      description =
+          "name the index (column family) with this id, if the damage has destroyed its" + " name")
   private Map<Integer, String> names = new LinkedHashMap<>();
 
   @Override

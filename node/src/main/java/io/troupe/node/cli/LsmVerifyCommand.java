@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
     name = "verify",
     description =
         "Read the whole store and report any damage. Lines marked as notes describe"
- + " harmless leftovers of a crash. Exit status 1 if the store is damaged.",
+            + " harmless leftovers of a crash. Exit status 1 if the store is damaged.",
     mixinStandardHelpOptions = true)
 final class LsmVerifyCommand implements Callable<Integer> {
   /** The file that identifies the store's node. The engine reports it as unknown. */

@@ -52,9 +52,9 @@ final class MakeVolumeCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "number of replicas of file data, 1 to 7; 2 or 3 tolerate the loss of one"
- + " OSD, but 2 need a third OSD as a tie-breaking witness (default:"
- + " troupe.volume.replicas if you set it, or else 3 with three or more hosts"
- + " and OSDs, and otherwise 1)")
+              + " OSD, but 2 need a third OSD as a tie-breaking witness (default:"
+              + " troupe.volume.replicas if you set it, or else 3 with three or more hosts"
+              + " and OSDs, and otherwise 1)")
   private @Nullable Integer replicas;
 
   @Option(
@@ -62,8 +62,8 @@ final class MakeVolumeCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "number of metadata servers (MRCs) that store the volume's metadata (default:"
- + " troupe.volume.metadata-replicas if you set it, or else the number of data"
- + " replicas, limited to the online MRCs and rounded to an odd number)")
+              + " troupe.volume.metadata-replicas if you set it, or else the number of data"
+              + " replicas, limited to the online MRCs and rounded to an odd number)")
   private @Nullable Integer metadataReplicas;
 
   @Option(
@@ -71,8 +71,8 @@ final class MakeVolumeCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "number of metadata partitions, 1 to 64; the volume's directories are spread"
- + " over them, and each partition can have its own metadata server (default: 1,"
- + " or troupe.volume.partitions if set)")
+              + " over them, and each partition can have its own metadata server (default: 1,"
+              + " or troupe.volume.partitions if set)")
   private @Nullable Integer partitions;
 
   @Option(

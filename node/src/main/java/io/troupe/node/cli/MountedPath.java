@@ -34,7 +34,7 @@ record MountedPath(Path real, TroupeMountTable.Mount mount) {
       throw new CommandFailure(
           real
               + " does not match the file at that path in this cluster; if the mount belongs"
- + " to another cluster, name one of its nodes with --node");
+              + " to another cluster, name one of its nodes with --node");
     }
     return known;
   }

@@ -26,9 +26,9 @@ import picocli.CommandLine.ParentCommand;
     name = "replace",
     description =
         "Replace a permanently lost node. NEW takes the place of OLD in the cluster"
- + " registry (DIR) and in all metadata partitions. OLD is decommissioned, its"
- + " data replicas are rebuilt, and its unreplicated files fail with EIO. If the"
- + " command is interrupted, run it again.",
+            + " registry (DIR) and in all metadata partitions. OLD is decommissioned, its"
+            + " data replicas are rebuilt, and its unreplicated files fail with EIO. If the"
+            + " command is interrupted, run it again.",
     mixinStandardHelpOptions = true)
 final class NodeReplaceCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RunNodeCommand parent;
@@ -53,8 +53,8 @@ final class NodeReplaceCommand implements Callable<Integer> {
   @Parameters(
       index = "1",
       paramLabel = "NEW",
-      description = "a running node with the same roles: its UUID, a prefix of the UUID, or its"
- + " address")
+      description =
+          "a running node with the same roles: its UUID, a prefix of the UUID, or its" + " address")
   private String newName = "";
 
   @Override

@@ -14,7 +14,7 @@ import picocli.CommandLine.ParentCommand;
     name = "list",
     description =
         "List the OSDs with their capacity, load and unreplicated data, and the"
- + " number of replica sets that each belongs to and is master of.",
+            + " number of replica sets that each belongs to and is master of.",
     mixinStandardHelpOptions = true)
 final class OsdListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable OsdAdminCommand parent;

@@ -9,8 +9,9 @@ import picocli.CommandLine.Spec;
 /** {@code troupe partition}: shows and changes which MRCs store a volume's metadata. */
 @Command(
     name = "partition",
-    description = "Show and change which metadata servers (MRCs) store each partition of a"
- + " volume's metadata.",
+    description =
+        "Show and change which metadata servers (MRCs) store each partition of a"
+            + " volume's metadata.",
     mixinStandardHelpOptions = true,
     subcommands = {
       PartitionListCommand.class,

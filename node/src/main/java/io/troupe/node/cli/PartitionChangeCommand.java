@@ -22,7 +22,7 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
       converter = PartitionName.Converter.class,
       description =
           "the volume and the number of its metadata partition (default: partition 0;"
- + " for troupe partition replace, all partitions on the old node)")
+              + " for troupe partition replace, all partitions on the old node)")
   private PartitionName partition = new PartitionName("");
 
   @Override
@@ -80,8 +80,8 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "move",
-      description = "Make another replica of a metadata partition its master, which serves the"
- + " clients.",
+      description =
+          "Make another replica of a metadata partition its master, which serves the" + " clients.",
       mixinStandardHelpOptions = true)
   static final class Move extends SingleNodeCommand {
     @Override
@@ -103,8 +103,9 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
 
   @Command(
       name = "remove",
-      description = "Remove a node's replica of a metadata partition. The last replica cannot be"
- + " removed.",
+      description =
+          "Remove a node's replica of a metadata partition. The last replica cannot be"
+              + " removed.",
       mixinStandardHelpOptions = true)
   static final class Remove extends SingleNodeCommand {
     @Override
@@ -117,7 +118,7 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
       name = "replace",
       description =
           "Move a replica of a metadata partition to another node. The old node may be"
- + " offline.",
+              + " offline.",
       mixinStandardHelpOptions = true)
   static final class Replace extends PartitionChangeCommand {
     @Parameters(

@@ -14,8 +14,9 @@ import picocli.CommandLine.ParentCommand;
 /** {@code troupe partition list}. */
 @Command(
     name = "list",
-    description = "List the metadata partitions, the nodes that replicate them, and how far"
- + " each replica has caught up.",
+    description =
+        "List the metadata partitions, the nodes that replicate them, and how far"
+            + " each replica has caught up.",
     mixinStandardHelpOptions = true)
 final class PartitionListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable PartitionAdminCommand parent;

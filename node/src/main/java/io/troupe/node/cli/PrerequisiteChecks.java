@@ -79,7 +79,7 @@ final class PrerequisiteChecks {
           systemd.waitsForClockAtBoot(),
           "units wait for the clock at boot",
           "services can start before the clock is synchronized; on nodes, enable"
- + " systemd-time-wait-sync, or chrony-wait with chrony");
+              + " systemd-time-wait-sync, or chrony-wait with chrony");
     }
   }
 
@@ -127,7 +127,7 @@ final class PrerequisiteChecks {
         disk.getUsableSpace() > FREE_BYTES,
         what + ": " + ByteSize.format(disk.getUsableSpace()) + " free",
         "a node reserves part of this space so that deletions work on a full disk;"
- + " use a larger disk");
+            + " use a larger disk");
     if (Files.exists(directory.resolve("node.lock"))) {
       recommend(
           !DataDirectoryPermissions.isAccessibleToOthers(directory),

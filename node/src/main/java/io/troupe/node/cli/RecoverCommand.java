@@ -32,10 +32,10 @@ import picocli.CommandLine.ParentCommand;
     name = "recover",
     description =
         "Continue with the last replica after a majority is permanently lost. Stop"
- + " the surviving node, and run this command on its machine. The command"
- + " recovers the cluster registry (DIR), metadata and file data. It first shows"
- + " what may be lost, and asks for confirmation. The lost nodes can never"
- + " rejoin.",
+            + " the surviving node, and run this command on its machine. The command"
+            + " recovers the cluster registry (DIR), metadata and file data. It first shows"
+            + " what may be lost, and asks for confirmation. The lost nodes can never"
+            + " rejoin.",
     mixinStandardHelpOptions = true)
 final class RecoverCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
@@ -101,8 +101,7 @@ final class RecoverCommand implements Callable<Integer> {
       }
       if (report.recoverable().isEmpty() && !report.findings().isEmpty()) {
         throw new CommandFailure(
-            "this node cannot recover any of these groups of replicas; nothing was"
- + " changed");
+            "this node cannot recover any of these groups of replicas; nothing was" + " changed");
       }
     }
     return 0;

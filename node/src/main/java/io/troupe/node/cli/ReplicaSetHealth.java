@@ -228,7 +228,7 @@ final class ReplicaSetHealth {
                     FaultToleranceSummary.witnessRemedy(view)
                         .orElse(
                             "a witness (a third OSD that only votes) is added at once if a set has none,"
- + " and an offline one is replaced after troupe.osd.replace-after")));
+                                + " and an offline one is replaced after troupe.osd.replace-after")));
   }
 
   /** Warns about replicas that share a host or zone. */

@@ -53,8 +53,9 @@ final class RunNodeCommand implements Callable<Integer> {
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "data directory (default with --join: $XDG_DATA_HOME/troupe or"
- + " ~/.local/share/troupe)")
+      description =
+          "data directory (default with --join: $XDG_DATA_HOME/troupe or"
+              + " ~/.local/share/troupe)")
   private @Nullable Path data;
 
   @Option(
@@ -62,7 +63,7 @@ final class RunNodeCommand implements Callable<Integer> {
       paramLabel = "TOKEN",
       description =
           "join a secured cluster with a token from troupe invite, or @FILE to read it"
- + " from a file; you can leave the option in place after the node has joined")
+              + " from a file; you can leave the option in place after the node has joined")
   private @Nullable String join;
 
   @Option(

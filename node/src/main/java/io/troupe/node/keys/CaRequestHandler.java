@@ -214,8 +214,8 @@ public final class CaRequestHandler {
       // An older node would mistake the key for an externally issued one, and trust it fully.
       throw new IllegalArgumentException(
           "the cluster has not started yet, or some of its nodes run an earlier version"
- + " of Troupe; until it has started and all nodes run release 0.2 or later,"
- + " keys can only be created with --trusted");
+              + " of Troupe; until it has started and all nodes run release 0.2 or later,"
+              + " keys can only be created with --trusted");
     }
     if (!issuedKeyRegistry.activeKeysNamed(name).isEmpty()) {
       throw new IllegalArgumentException(
