@@ -94,7 +94,7 @@ final class MakeVolumeCommandTest {
     "5, 4, 5, 5, 'any 1 node (replicas: data 5, metadata 4, DIR 5)'",
     "3, 3, 3, 1, 'share a host and can fail together'",
     "2, 3, 3, 5, 'unavailable if either is lost: upgrade all nodes'",
-    "3, 3, 1, 5, 'takes 3 DIR replicas (replicas: data 3, metadata 3, DIR 1)'",
+    "3, 3, 1, 5, 'requires 3 DIR replicas (replicas: data 3, metadata 3, DIR 1)'",
     "1, 1, 3, 5, 'may not survive the loss of a node (replicas: data 1, metadata 1, DIR 3);"
         + " that requires 3 replicas of each'",
   })
