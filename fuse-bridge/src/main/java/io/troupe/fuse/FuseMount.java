@@ -144,10 +144,8 @@ public final class FuseMount implements AutoCloseable {
     HandoverState.MountParameters previous = inherited.state().mount();
     FuseOperationDispatcher fuseOperationDispatcher =
         new FuseOperationDispatcher(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
-    // Entries that the dead process let the kernel cache cannot be recalled, so other clients must
-    // wait until they have expired.
-    Thread.sleep(cacheValidity(settings).minusNanos(System.nanoTime() - crashNanos));
-    fuseOperationDispatcher.takeOver(inherited.state());
+    fuseOperationDispatcher.takeOver(
+        inherited.state(), cacheValidity(settings).minusNanos(System.nanoTime() - crashNanos));
     List<FuseDeviceChannel> channels =
         inherited.channels().stream().map(FuseDeviceChannel::of).toList();
     fuseOperationDispatcher.startNotifications(channels.getFirst());

@@ -230,8 +230,18 @@ record VolumeTakeover(
   @Override
   public List<Long> takeOver(Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held)
       throws InterruptedException {
+    return takeOver(dead, handles, held, Duration.ZERO);
+  }
+
+  @Override
+  public List<Long> takeOver(
+      Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held, Duration cachesExpireIn)
+      throws InterruptedException {
     try {
-      return takeOverAsync(dead, handles, held).toCompletableFuture().get().orThrow();
+      return takeOverAsync(dead, handles, held, cachesExpireIn)
+          .toCompletableFuture()
+          .get()
+          .orThrow();
     } catch (ExecutionException e) {
       throw new CompletionException(e.getCause());
     }
@@ -239,7 +249,8 @@ record VolumeTakeover(
 
   /** {@link #takeOver} without blocking, so that a single-threaded simulator can run it. */
   CompletionStage<Result<List<Long>>> takeOverAsync(
-      Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held) {
+      Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held, Duration cachesExpireIn) {
+    long cacheExpiryNanos = timer.awakeNanos() + cachesExpireIn.toNanos();
     return mrc.mailbox()
         .call(
             () ->
@@ -249,16 +260,17 @@ record VolumeTakeover(
                         recovered ->
                             recovered instanceof Result.Failed<Done> f
                                 ? CompletableFuture.completedFuture(f.as())
-                                : inherit(dead, handles, held)
+                                : inherit(dead, handles, held, cacheExpiryNanos)
                                     .thenApply(done -> Result.ok(lostHandles(handles)))));
   }
 
   private CompletionStage<?> inherit(
-      Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held) {
+      Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held, long cacheExpiryNanos) {
     Set<OsdId> connected = ConcurrentHashMap.newKeySet();
     files.reserveHandlesUpTo(handles.stream().mapToLong(Inherited::handle).max().orElse(0));
     Map<Long, Written> written = writtenByFile(handles);
     return inBatches(List.copyOf(written.entrySet()), e -> report(e.getKey(), e.getValue(), dead))
+        .thenCompose(done -> awaitTime(cacheExpiryNanos))
         .thenCompose(
             done -> broadcast(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r)))
         .thenCompose(done -> inBatches(handles, handle -> open(handle, connected)))
@@ -267,6 +279,16 @@ record VolumeTakeover(
         .thenCompose(done -> endLegacySession(dead))
         .thenRun(leases()::resumed)
         .thenRun(() -> syncInBackground(List.copyOf(written.keySet())));
+  }
+
+  private CompletionStage<Done> awaitTime(long awakeNanos) {
+    long remainingNanos = awakeNanos - timer.awakeNanos();
+    if (remainingNanos <= 0) {
+      return CompletableFuture.completedFuture(Done.DONE);
+    }
+    CompletableFuture<Done> reached = new CompletableFuture<>();
+    timer.after(Duration.ofNanos(remainingNanos), () -> reached.complete(Done.DONE));
+    return reached;
   }
 
   /**

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.locks.Lock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -93,4 +94,17 @@ public interface Succession {
    */
   List<Long> takeOver(Identity dead, List<Inherited> handles, Map<Long, List<Lock>> locks)
       throws InterruptedException;
+
+  /**
+   * Like {@link #takeOver(Identity, List, Map)}, for a client whose kernel still caches names and
+   * attributes. Nothing can recall those, so other clients keep waiting until they have expired.
+   *
+   * @param cachesExpireIn zero or negative if they have expired
+   */
+  default List<Long> takeOver(
+      Identity dead, List<Inherited> handles, Map<Long, List<Lock>> locks, Duration cachesExpireIn)
+      throws InterruptedException {
+    Thread.sleep(cachesExpireIn);
+    return takeOver(dead, handles, locks);
+  }
 }

@@ -153,11 +153,11 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
   }
 
   /** Restores the previous process's state and continues recording. Must be called first. */
-  public void takeOver(HandoverState state) throws InterruptedException {
+  public void takeOver(HandoverState state, Duration cachesExpireIn) throws InterruptedException {
     setRoots(state.mount().rootInodeMapping());
     init.restore(state.mount().minor(), state.mount().flags());
     session.removed().recordTo(state.removals());
-    for (HandoverHandleTable.Handle h : session.handover().takeOver(state)) {
+    for (HandoverHandleTable.Handle h : session.handover().takeOver(state, cachesExpireIn)) {
       session.handles().opened(h.file().handle(), h.file().inode(), h.readWrite());
       session.kernel().pages().opened(h.file().inode(), true);
       session.kernel().sizes().opened(h.file().inode(), Optional.empty());

@@ -18,6 +18,7 @@ import io.troupe.fuse.transport.FuseRequest;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.succession.Memo;
 import io.troupe.gateway.succession.Succession;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,14 +66,15 @@ final class HandoverRecorder {
   /**
    * Restores the previous process's state and starts recording. Returns the kernel's open handles.
    */
-  List<HandoverHandleTable.Handle> takeOver(HandoverState state) throws InterruptedException {
+  List<HandoverHandleTable.Handle> takeOver(HandoverState state, Duration cachesExpireIn)
+      throws InterruptedException {
     List<HandoverHandleTable.Handle> handles = state.handles().all();
     List<Succession.Inherited> files =
         handles.stream().map(HandoverHandleTable.Handle::file).toList();
     Succession client = fs.succession().orElseThrow();
     client.logUnsyncedIn(state.unsynced(), files);
     client.onRollback(state.handles()::rollBack); // the takeover itself can discard writes
-    List<Long> lost = client.takeOver(state.identity(), files, state.locks().all());
+    List<Long> lost = client.takeOver(state.identity(), files, state.locks().all(), cachesExpireIn);
     if (!lost.isEmpty()) {
       LOG.warn(
           "files={} event=not-opened-again effect=\"calls on their handles fail with EBADF\"",

@@ -68,6 +68,9 @@ final class SimMount implements OuterCache {
   /** By inode, the locks that the next process inherits. */
   final Map<Long, List<Lock>> locks = new LinkedHashMap<>();
 
+  /** How long the kernel still uses its cached names when a takeover begins. */
+  Duration cachesExpireIn = Duration.ZERO;
+
   private final ClusterSim cluster;
   private final SimEventLoop events;
   private final List<Request<?>> requests = new ArrayList<>();
@@ -396,7 +399,8 @@ final class SimMount implements OuterCache {
         };
     var unused =
         next.takeover()
-            .takeOverAsync(server.takeover().identity(), List.copyOf(handles.values()), locks)
+            .takeOverAsync(
+                server.takeover().identity(), List.copyOf(handles.values()), locks, cachesExpireIn)
             .whenComplete(
                 (result, failure) ->
                     next.ports.soon(

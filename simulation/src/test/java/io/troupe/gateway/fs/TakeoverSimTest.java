@@ -1,0 +1,31 @@
+package io.troupe.gateway.fs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import java.io.IOException;
+import java.time.Duration;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** How a takeover delays other mounts, in simulated time. */
+final class TakeoverSimTest {
+  @ParameterizedTest
+  @ValueSource(longs = {0, 500, 1000})
+  void aChangeWaitsUntilTheKernelCacheOfAKilledMountExpires(long cacheMillis) throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    Name name = Name.of("shared-0");
+    run.call(run.first, fs -> fs.getAttributes(FileId.ROOT_INODE)).orThrow();
+    run.pass(1);
+    run.call(run.first, fs -> fs.lookup(FileId.ROOT_INODE, name)).orThrow();
+    run.first.cachesExpireIn = Duration.ofMillis(cacheMillis);
+    long killedNanos = run.in(0);
+
+    run.first.killFor(Duration.ZERO);
+    run.call(run.second, fs -> fs.unlink(FileId.ROOT_INODE, name)).orThrow();
+
+    assertThat(Duration.ofNanos(run.in(0) - killedNanos).toMillis())
+        .isBetween(cacheMillis, cacheMillis + 400);
+  }
+}
