@@ -427,7 +427,7 @@ final class LogMaster {
     Membership membership = state.logSummary.membership();
     long quorumIndex = quorumIndex(state.durable());
     if (quorumIndex >= barrier) {
-      state.commit(quorumIndex);
+      commit(quorumIndex);
     }
     if (!serving && state.committed() >= barrier) {
       serving = true;
@@ -439,6 +439,20 @@ final class LogMaster {
       state.effect(new LogEffect.ReleaseLease(Optional.empty()));
     }
     handOver();
+  }
+
+  /**
+   * Commits up to the index, and announces a newly committed membership at once. This master is
+   * about to step down and close the lease's old view. If it then crashed, followers that know only
+   * that view could not acquire the lease.
+   */
+  private void commit(long index) {
+    long membershipIndex = state.logSummary.membershipIndex();
+    boolean commitsMembership = state.committed() < membershipIndex && membershipIndex <= index;
+    state.commit(index);
+    if (commitsMembership) {
+      followers.forEach((member, progress) -> sendHeartbeat(member, progress, state.now()));
+    }
   }
 
   /** The highest index on a majority of the voters, given this member's own index. */

@@ -99,6 +99,24 @@ final class LogMasterTest {
     assertThat(state.committed()).isEqualTo(2);
   }
 
+  @Test
+  void onlyTheCommitOfAMembershipIsAnnouncedAtOnce() {
+    dropAll();
+    master.onPropose(new LogEntry.Members(Membership.of(SELF, OTHER).withNextView()), now);
+    persistAll();
+
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 4, 3, true), now);
+
+    assertThat(state.takeEffects())
+        .contains(new LogEffect.Ship(OTHER, EPOCH, new Position(EPOCH, 4), 4, 4, false));
+
+    master.onPropose(new LogEntry.Batch(new byte[0]), now);
+    persistAll();
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 5, 4, true), now);
+
+    assertThat(state.takeEffects()).containsExactly(new LogEffect.Commit(5));
+  }
+
   /** The dead member was up to date too. */
   @Test
   void handsOverToResponsiveMember() {
