@@ -1,7 +1,8 @@
 /**
- * Time for the timeouts that actors check periodically. Such a timeout must not grow because timers
- * fire late, and must not expire because its own process was paused. See {@link
- * io.troupe.actors.time.TickClock}.
+ * Timeouts and retry delays. {@link io.troupe.actors.time.Deadline} bounds a wait, and {@link
+ * io.troupe.actors.time.Backoff} spaces retries. {@link io.troupe.actors.time.TickClock} is for
+ * timeouts that actors check periodically, which must neither grow because timers fire late nor
+ * expire because their own process was paused. This package depends on the JDK only.
  */
 @NullMarked
 package io.troupe.actors.time;
