@@ -4,6 +4,7 @@ import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.time.Deadline;
 import io.troupe.fuse.libc.FileDescriptorSyscalls;
 import io.troupe.fuse.libc.MountSyscalls;
 import io.troupe.fuse.mount.FuseConnection;
@@ -504,13 +505,13 @@ public final class FuseMount implements AutoCloseable {
   }
 
   private boolean unmountedInTime() throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + settings.unmountTimeout().toNanos();
+    Deadline deadline = Deadline.after(settings.unmountTimeout());
     while (!unmounted.isDone() && connection.isMountedOn(directory)) {
       try {
         mounter.unmount(directory, false);
         return true;
       } catch (Mounter.BusyException e) {
-        if (System.nanoTime() > deadline) {
+        if (deadline.hasExpired()) {
           return false;
         }
       }

@@ -1,11 +1,13 @@
 package io.troupe.bench.cluster;
 
 import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.time.Deadline;
 import io.troupe.bench.report.VerificationException;
 import io.troupe.node.keys.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -240,10 +242,10 @@ public final class BenchCluster implements AutoCloseable {
    * @throws VerificationException if that takes too long
    */
   public void awaitFullReplication() throws IOException, InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_TIMEOUT_SECONDS);
+    Deadline deadline = Deadline.after(Duration.ofSeconds(RECOVERY_TIMEOUT_SECONDS));
     String status = status();
     while (status.contains("! content")) {
-      if (System.nanoTime() > end) {
+      if (deadline.hasExpired()) {
         throw new VerificationException(
             "replicas are still missing after " + RECOVERY_TIMEOUT_SECONDS + " s: " + status);
       }
@@ -290,9 +292,9 @@ public final class BenchCluster implements AutoCloseable {
 
   /** Removes a killed OSD as soon as the DIR shows it as offline. */
   public void remove(BenchNodeProcess osd) throws IOException, InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_TIMEOUT_SECONDS);
+    Deadline deadline = Deadline.after(Duration.ofSeconds(RECOVERY_TIMEOUT_SECONDS));
     while (run("osd", "list").lines().noneMatch(l -> isOffline(l, osd))) {
-      if (System.nanoTime() > end) {
+      if (deadline.hasExpired()) {
         throw new VerificationException(
             osd.name() + " is still shown as online after " + RECOVERY_TIMEOUT_SECONDS + " s");
       }

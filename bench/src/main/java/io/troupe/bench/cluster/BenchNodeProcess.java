@@ -1,9 +1,11 @@
 package io.troupe.bench.cluster;
 
+import io.troupe.actors.time.Deadline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -97,9 +99,9 @@ public final class BenchNodeProcess {
 
   /** Waits until the node logs a matching line. */
   void await(Pattern line) throws IOException, InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
+    Deadline deadline = Deadline.after(Duration.ofSeconds(START_SECONDS));
     while (!line.matcher(logFrom(logStart)).find()) {
-      if (!isAlive() || System.nanoTime() > end) {
+      if (!isAlive() || deadline.hasExpired()) {
         throw new IllegalStateException(name + " did not start, see " + log);
       }
       TimeUnit.MILLISECONDS.sleep(50);

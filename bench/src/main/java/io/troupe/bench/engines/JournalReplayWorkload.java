@@ -1,6 +1,8 @@
 package io.troupe.bench.engines;
 
+import io.troupe.actors.time.Deadline;
 import io.troupe.bench.report.MeasurementUnit;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.SplittableRandom;
@@ -57,13 +59,13 @@ final class JournalReplayWorkload implements EngineWorkload {
   /** Returns the mean rate of the passes that fit into the time. */
   private static double replayFor(BenchKeyValueStore engine, long[] counts, long nanos)
       throws Exception {
-    long deadline = System.nanoTime() + nanos;
+    Deadline deadline = Deadline.after(Duration.ofNanos(nanos));
     double seconds = 0; // per event
     int passes = 0;
     do {
       seconds += 1 / replay(engine, counts);
       passes++;
-    } while (System.nanoTime() < deadline);
+    } while (!deadline.hasExpired());
     return passes / seconds;
   }
 

@@ -2,6 +2,7 @@ package io.troupe.bench.leases;
 
 import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.time.Deadline;
 import io.troupe.bench.report.Measurement;
 import io.troupe.bench.report.MeasurementUnit;
 import io.troupe.bench.report.VerificationException;
@@ -122,12 +123,12 @@ final class LeaseStateMachineWorkload {
     p.count = 0;
     var threads = ManagementFactory.getThreadMXBean();
     long cpu = threads.getCurrentThreadCpuTime();
-    long end = System.nanoTime() + limit.toNanos();
+    Deadline deadline = Deadline.after(limit);
     int leases = 0;
     do {
       p.advance(leaseBenchConfig.timing().maxLease());
       leases++;
-    } while (System.nanoTime() < end);
+    } while (!deadline.hasExpired());
     double used = threads.getCurrentThreadCpuTime() - cpu;
     VerificationException.throwUnless(
         p.count >= leases * leaseBenchConfig.cells(), "leases were not renewed");

@@ -7,8 +7,10 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.TransferResult;
+import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.entry.Kind;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.UUID;
@@ -37,8 +39,8 @@ final class ObjectStreamBenchClient implements BenchTransport, AutoCloseable {
       buffers[i] = PayloadStamper.allocate(1 << 20);
     }
     // The first handshake of a JVM may exceed the request timeout.
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(CONNECT_SECONDS);
-    while (!client.isReachable(endpoint) && System.nanoTime() - end < 0) {
+    Deadline deadline = Deadline.after(Duration.ofSeconds(CONNECT_SECONDS));
+    while (!client.isReachable(endpoint) && !deadline.hasExpired()) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }
   }

@@ -1,5 +1,6 @@
 package io.troupe.fuse.transport;
 
+import io.troupe.actors.time.Deadline;
 import io.troupe.fuse.libc.MmapAllocator;
 import java.lang.foreign.Arena;
 import java.time.Duration;
@@ -7,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The buffers of the requests in flight. The one given back last is taken first: its memory is in
@@ -102,13 +104,12 @@ public final class FuseRequestPool implements AutoCloseable {
    * Like {@link #awaitAll}, but tolerates that many buffers in use: each running reader holds one.
    */
   public synchronized boolean awaitAllBut(int taken, Duration limit) throws InterruptedException {
-    long deadline = System.nanoTime() + limit.toNanos();
+    Deadline deadline = Deadline.after(limit);
     while (free.size() + taken < active.size()) {
-      long left = deadline - System.nanoTime();
-      if (left <= 0) {
+      if (deadline.hasExpired()) {
         return false;
       }
-      wait(Math.max(1, left / 1_000_000));
+      TimeUnit.NANOSECONDS.timedWait(this, deadline.remainingNanos());
     }
     return true;
   }

@@ -3,6 +3,7 @@ package io.troupe.mrc.transaction;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.time.Backoff;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.Sighting;
 import io.troupe.mrc.delegation.ChangeAuthor;
@@ -30,9 +31,7 @@ final class CrossPartitionTransaction {
    * How long participants may stay prepared in the first attempt. The limit doubles with each
    * attempt, so that one succeeds even on slow disks.
    */
-  private static final Duration INITIAL_PREPARE_TIMEOUT = Duration.ofSeconds(2);
-
-  private static final int MAX_DOUBLINGS = 5;
+  private static final Backoff PREPARE_TIMEOUT = Backoff.ofMillis(2_000, 64_000);
 
   /** The upper bound of the random delay that lets competing transactions proceed. */
   private static final int MAX_BACKOFF_MILLIS = 30;
@@ -154,7 +153,7 @@ final class CrossPartitionTransaction {
 
   private void startAttempt(TransactionPlan plan) {
     TransactionId id = new TransactionId(startMillis, local.partition(), local.random());
-    long time = INITIAL_PREPARE_TIMEOUT.toMillis() << Math.min(attemptCount++, MAX_DOUBLINGS);
+    long time = PREPARE_TIMEOUT.delayAfter(attemptCount++).toMillis();
     TwoPhaseCommitAttempt twoPhaseCommitAttempt =
         new TwoPhaseCommitAttempt(
             local,

@@ -3,12 +3,12 @@ package io.troupe.mrc.transaction;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.time.Backoff;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.mrc.namespace.CommitDecision;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -28,11 +28,8 @@ public final class TransactionCoordinator {
   /** Decisions resumed at a time. The rest follow when these have completed. */
   private static final int MAX_RESUMED = 1_000;
 
-  /** The delay before a commit message is resent; doubled each time. */
-  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
-
-  /** A prepared participant polls for the outcome at the same interval. */
-  private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
+  /** For resending a commit. A prepared participant polls for the outcome at the longest delay. */
+  private static final Backoff RESEND_BACKOFF = Backoff.ofMillis(50, 1_000);
 
   private final TransactionContext local;
   private final TransactionPeers peers;
@@ -157,7 +154,7 @@ public final class TransactionCoordinator {
     }
     Set<Integer> open = new HashSet<>();
     decision.participants().forEach(s -> open.add(s.partition()));
-    decision.participants().forEach(s -> conclude(id, s, holder, open, done, INITIAL_BACKOFF));
+    decision.participants().forEach(s -> conclude(id, s, holder, open, done, RESEND_BACKOFF));
   }
 
   private void conclude(
@@ -166,7 +163,7 @@ public final class TransactionCoordinator {
       long holder,
       Set<Integer> open,
       Runnable done,
-      Duration pause) {
+      Backoff backoff) {
     peers.conclude(
         participant.partition(),
         id,
@@ -175,9 +172,8 @@ public final class TransactionCoordinator {
         holder,
         result -> {
           if (!(result instanceof Result.Ok<?>)) {
-            Duration next = pause.multipliedBy(2);
             local.schedule(
-                pause,
+                backoff.delay(),
                 () ->
                     conclude(
                         id,
@@ -185,7 +181,7 @@ public final class TransactionCoordinator {
                         0, // the client may have timed out and read what is about to change
                         open,
                         done,
-                        next.compareTo(MAX_BACKOFF) < 0 ? next : MAX_BACKOFF));
+                        backoff.next()));
           } else if (open.remove(participant.partition()) && open.isEmpty()) {
             done.run();
             deleteDecision(id);

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.time.Backoff;
 import io.troupe.actors.volume.LinkPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.StoreException;
@@ -32,10 +33,7 @@ final class ParentPointerBackfill {
   /** Files per scan of all partitions: about 25 MB. */
   private static final int MAX_TALLIES = 250_000;
 
-  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(200);
-
-  /** The pause between rounds doubles up to 51 s. */
-  private static final int MAX_DOUBLINGS = 8;
+  private static final Backoff ROUND_BACKOFF = Backoff.ofMillis(200, 51_200);
 
   private final PartitionId partition;
   private final int partitions;
@@ -205,8 +203,7 @@ final class ParentPointerBackfill {
 
   private void nextRound() {
     tallies.clear();
-    context.schedule(
-        INITIAL_BACKOFF.multipliedBy(1L << Math.min(rounds++, MAX_DOUBLINGS)), () -> check(0));
+    context.schedule(ROUND_BACKOFF.delayAfter(rounds++), () -> check(0));
   }
 
   /** Continues after the requests that have arrived meanwhile. A failure ends the round. */

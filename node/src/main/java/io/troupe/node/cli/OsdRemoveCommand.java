@@ -6,6 +6,7 @@ import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.time.Deadline;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -48,8 +49,8 @@ final class OsdRemoveCommand extends OsdEvacuationCommand {
   private static DirectoryView awaitOffline(CliConnection troupe, DirectoryView view, NodeId node)
       throws InterruptedException {
     DirectoryView now = view;
-    long begun = System.nanoTime();
-    while (now.isOnline(node) && System.nanoTime() - begun < OFFLINE_TIMEOUT.toNanos()) {
+    Deadline deadline = Deadline.after(OFFLINE_TIMEOUT);
+    while (now.isOnline(node) && !deadline.hasExpired()) {
       TimeUnit.MILLISECONDS.sleep(500);
       now = troupe.awaitWithRetry(troupe.client()::status);
     }
@@ -59,10 +60,10 @@ final class OsdRemoveCommand extends OsdEvacuationCommand {
   /** Returns the masters' reports once failover has finished or timed out. */
   private static List<PartitionStatus> awaitFailover(
       CliConnection troupe, DirectoryView view, NodeId node) throws InterruptedException {
-    long begun = System.nanoTime();
+    Deadline deadline = Deadline.after(FAILOVER_TIMEOUT);
     List<PartitionStatus> reports = troupe.awaitWithRetry(troupe.client()::partitions);
     while (isFailingOver(view, reports, node)
-        && System.nanoTime() - begun < FAILOVER_TIMEOUT.toNanos()) {
+        && !deadline.hasExpired()) {
       TimeUnit.MILLISECONDS.sleep(500);
       reports = troupe.awaitWithRetry(troupe.client()::partitions);
     }

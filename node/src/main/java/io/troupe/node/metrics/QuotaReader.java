@@ -7,6 +7,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Quota;
+import io.troupe.actors.time.Deadline;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.sharding.DirViewCache;
@@ -46,12 +47,12 @@ public final class QuotaReader {
 
   /** The accounts that have a limit, by volume name. */
   public Map<String, List<Quota>> read() {
-    long deadline = System.nanoTime() + scrapeLimit.toNanos();
+    Deadline deadline = Deadline.after(scrapeLimit);
     List<VolumeRecord> volumes =
         dirViewCache.view().volumes().stream().filter(this::isReportedHere).toList();
     try {
       for (Thread thread : refresh(volumes)) {
-        boolean unused = thread.join(Duration.ofNanos(deadline - System.nanoTime()));
+        boolean unused = thread.join(deadline.remaining());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsCredentials;
+import io.troupe.actors.time.Deadline;
 import io.troupe.node.keys.CaRequestHandler;
 import io.troupe.node.keys.JoinToken;
 import io.troupe.sharding.security.CertificateAuthorityClient;
@@ -57,7 +58,7 @@ final class SeedSecurityProbe {
     boolean mayBootstrap =
         others.isEmpty() || !others.getFirst().equals(options.seeds().getFirst());
     Duration joinTimeout = joinTimeout();
-    long end = System.nanoTime() + joinTimeout.toNanos();
+    Deadline deadline = Deadline.after(joinTimeout);
     while (true) {
       List<String> silent = new ArrayList<>();
       List<String> secured = new ArrayList<>();
@@ -78,7 +79,7 @@ final class SeedSecurityProbe {
           }
         }
       }
-      boolean isLate = System.nanoTime() - end >= 0;
+      boolean isLate = deadline.hasExpired();
       if (!secured.isEmpty()) {
         // A node opens its port before its CA server.
         if (isLate || secured.stream().noneMatch(LocalNodeKeyLocator::isLocal)) {
@@ -106,10 +107,10 @@ final class SeedSecurityProbe {
    * together.
    */
   Optional<JoinToken> awaitToken(Predicate<TlsCredentials> isOfCluster) throws IOException {
-    long end = System.nanoTime() + joinTimeout().toNanos();
+    Deadline deadline = Deadline.after(joinTimeout());
     boolean waits = otherSeeds().stream().anyMatch(LocalNodeKeyLocator::isLocal);
     Optional<JoinToken> token = requestToken(isOfCluster);
-    while (token.isEmpty() && waits && System.nanoTime() - end < 0) {
+    while (token.isEmpty() && waits && !deadline.hasExpired()) {
       pause();
       token = requestToken(isOfCluster);
     }

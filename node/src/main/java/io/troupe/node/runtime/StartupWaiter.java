@@ -1,6 +1,7 @@
 package io.troupe.node.runtime;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.time.Deadline;
 import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.joining.FencedNodes;
 import io.troupe.sharding.joining.StartupWaitReason;
@@ -52,8 +53,8 @@ final class StartupWaiter {
     StartupWaitReason startupWaitReason = StartupWaitReason.get(system);
     startupWaitReason.set(
         "a quorum of the DIR's members; if most are permanently lost, see troupe recover --help");
-    long end = System.nanoTime() + limit.toNanos();
-    while (System.nanoTime() < end) {
+    Deadline deadline = Deadline.after(limit);
+    while (!deadline.hasExpired()) {
       requireMember(system, node);
       boolean known =
           dirViewCache

@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.DSYNC;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.troupe.actors.time.Deadline;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -42,8 +43,8 @@ public final class TrainingWorkload {
 
   /** Takes a directory, and the seconds after which no further round begins. */
   public static void main(String[] args) throws IOException {
-    long end = System.nanoTime() + Duration.ofSeconds(Long.parseLong(args[1])).toNanos();
-    for (int round = 0; round < MAX_ROUNDS && System.nanoTime() - end < 0; round++) {
+    Deadline deadline = Deadline.after(Duration.ofSeconds(Long.parseLong(args[1])));
+    for (int round = 0; round < MAX_ROUNDS && !deadline.hasExpired(); round++) {
       new TrainingWorkload(Files.createDirectory(Path.of(args[0], "round-" + round))).run();
     }
   }

@@ -7,6 +7,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.FormerOsd;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.Tail;
+import io.troupe.actors.time.Backoff;
 import io.troupe.osd.store.MigrationState;
 import java.time.Duration;
 import java.util.BitSet;
@@ -89,8 +90,7 @@ public final class MigrationCore {
   private static final int MAX_RESTARTS = 5;
   private static final String NO_REPLY = "the target does not reply";
 
-  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(200);
-  private static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
+  private static final Backoff INITIAL_BACKOFF = Backoff.ofMillis(200, 3_000);
 
   /** A client may have the file open for days. */
   private static final Duration MAX_BACKOFF_AFTER_SWITCH = Duration.ofMinutes(1);
@@ -123,7 +123,7 @@ public final class MigrationCore {
   /** The step to run after a backoff, or to retry after a refused commit. */
   private Runnable next = () -> {};
 
-  private Duration pause = INITIAL_BACKOFF;
+  private Backoff backoff = INITIAL_BACKOFF;
   private long tickets;
 
   /** The ticket of the outstanding request. */
@@ -361,7 +361,7 @@ public final class MigrationCore {
   private void restartAttempt(String cause) {
     mirror = null;
     delayCause = cause;
-    if (timesOutAfter(pause)) {
+    if (timesOutAfter(backoff.delay())) {
       return;
     }
     OsdId to = target().orElseThrow();
@@ -372,18 +372,11 @@ public final class MigrationCore {
     pendingTicket = ++tickets; // invalidates the outstanding request
     phase = Phase.RESTING;
     next = then;
-    effects.wakeAfter(pause);
-    pause =
-        doubled(
-            pause,
-            effects.migrationState() instanceof MigrationState.Migrated
-                ? MAX_BACKOFF_AFTER_SWITCH
-                : MAX_BACKOFF);
-  }
-
-  private static Duration doubled(Duration pause, Duration longest) {
-    Duration twice = pause.multipliedBy(2);
-    return twice.compareTo(longest) < 0 ? twice : longest;
+    effects.wakeAfter(backoff.delay());
+    if (effects.migrationState() instanceof MigrationState.Migrated) {
+      backoff = new Backoff(backoff.delay(), MAX_BACKOFF_AFTER_SWITCH);
+    }
+    backoff = backoff.next();
   }
 
   /** Handles the timer. Timers fire late, so more than the requested delay may have elapsed. */
@@ -506,7 +499,7 @@ public final class MigrationCore {
       mirror.onReply(result);
       advance();
     } else if (result instanceof Result.Ok<Long>(Long incarnation)) {
-      pause = phase == Phase.TELLING ? pause : INITIAL_BACKOFF;
+      backoff = phase == Phase.TELLING ? backoff : INITIAL_BACKOFF;
       succeeded(incarnation);
     } else if (result instanceof Result.Failed<Long> f) {
       failed(f);

@@ -12,6 +12,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.time.Deadline;
 import io.troupe.actors.volume.FilesFound;
 import io.troupe.actors.volume.NameFound;
 import io.troupe.actors.volume.VolumeCommand;
@@ -65,12 +66,12 @@ public record OsdToMrcClient(Entities entities, DirViewCache dirViewCache, OsdId
   @Override
   public String describe(FileId file) throws InterruptedException {
     Optional<VolumeRecord> volume = volume(file.volume());
-    long deadline = System.nanoTime() + SEARCH_TIMEOUT.toNanos();
+    Deadline deadline = Deadline.after(SEARCH_TIMEOUT);
     InodePathResolver.NameLookup limited =
         (partition, inode, directory, cookie) ->
-            System.nanoTime() - deadline < 0
-                ? findName(partition, inode, directory, cookie)
-                : Result.failed(Errno.ETIMEDOUT, "the search takes too long");
+            deadline.hasExpired()
+                ? Result.failed(Errno.ETIMEDOUT, "the search takes too long")
+                : findName(partition, inode, directory, cookie);
     if (volume.isPresent()
         && new InodePathResolver(limited, volume.get()).pathOf(file.inode())
             instanceof Result.Ok<String>(String path)) {

@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.tool.Loss;
@@ -560,17 +561,17 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   private boolean close(Duration forOwners, Duration limit, Runnable onTimeout) throws IOException {
-    long until = System.nanoTime() + limit.toNanos();
+    Deadline deadline = Deadline.after(limit);
     boolean ended = false;
     try {
-      ended = openFileTracker.await(System.nanoTime() + forOwners.toNanos());
-      ended &= groupCommitter.close(left(until), TimeUnit.NANOSECONDS);
+      ended = openFileTracker.await(forOwners);
+      ended &= groupCommitter.close(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
       if (!threads.isEmpty() && liveBlockCounter.isPresent()) {
-        liveBlockCounter.get().stop().get(left(until), TimeUnit.NANOSECONDS);
+        liveBlockCounter.get().stop().get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
       }
       for (ExecutorService t : threads) {
         t.shutdown();
-        ended &= t.awaitTermination(left(until), TimeUnit.NANOSECONDS);
+        ended &= t.awaitTermination(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -604,10 +605,6 @@ public final class ObjectStore implements AutoCloseable {
     } catch (IOException | StoreException e) {
       LOG.warn("osd={} event=files-not-noted cause=\"{}\"", osd, e.getMessage());
     }
-  }
-
-  private static long left(long until) {
-    return Math.max(0, until - System.nanoTime());
   }
 
   /** As {@link #close(Duration)}, but waits for the disk only. */

@@ -2,6 +2,8 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.time.Deadline;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -84,16 +86,14 @@ final class OpenFileTracker {
   /**
    * Refuses further opens, and waits until all files are released.
    *
-   * @param until a {@link System#nanoTime} deadline
    * @return false on a timeout
    */
-  boolean await(long until) throws InterruptedException {
+  boolean await(Duration limit) throws InterruptedException {
+    Deadline deadline = Deadline.after(limit);
     synchronized (open) {
       closing = true;
-      for (long nanos = until - System.nanoTime();
-          !open.isEmpty() && nanos > 0;
-          nanos = until - System.nanoTime()) {
-        TimeUnit.NANOSECONDS.timedWait(open, nanos);
+      while (!open.isEmpty() && !deadline.hasExpired()) {
+        TimeUnit.NANOSECONDS.timedWait(open, deadline.remainingNanos());
       }
       return open.isEmpty();
     }

@@ -1,5 +1,6 @@
 package io.troupe.sharding.joining;
 
+import io.troupe.actors.time.Deadline;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.ClusterSettings;
 import java.time.Duration;
@@ -80,7 +81,7 @@ public final class ClusterJoiner {
    */
   public static void join(ActorSystem<?> system, ClusterSettings s, Duration limit)
       throws InterruptedException {
-    long end = System.nanoTime() + limit.toNanos();
+    Deadline deadline = Deadline.after(limit);
     AtomicReference<Stage> stage = new AtomicReference<>(Stage.LOOKS);
     ClusterJoiner clusterJoiner = new ClusterJoiner(system, s, stage);
     system.systemActorOf(
@@ -96,7 +97,7 @@ public final class ClusterJoiner {
       } else {
         clusterJoiner.discover();
       }
-      if (System.nanoTime() - end >= 0) {
+      if (deadline.hasExpired()) {
         throw clusterJoiner.timeoutError(limit);
       }
     } while (!awaitUp(up));

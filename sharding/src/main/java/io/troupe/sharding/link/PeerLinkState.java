@@ -1,5 +1,6 @@
 package io.troupe.sharding.link;
 
+import io.troupe.actors.time.Backoff;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -13,9 +14,7 @@ final class PeerLinkState {
   static final long REPLY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** The delay between link requests, which grows while there are no replies. */
-  static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-  private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
+  static final Backoff INITIAL_BACKOFF = Backoff.ofMillis(2_000, 60_000);
 
   private @Nullable LinkWriter link;
 
@@ -23,7 +22,7 @@ final class PeerLinkState {
 
   private boolean everRequested;
   private long linkRequestedAt;
-  private long backoff = MIN_BACKOFF_NANOS;
+  private Backoff backoff = INITIAL_BACKOFF;
 
   /** Whether a request awaits its reply. */
   private boolean unanswered;
@@ -67,10 +66,10 @@ final class PeerLinkState {
       return Choice.LINK;
     }
     drop();
-    if (everRequested && now - linkRequestedAt < backoff) {
+    if (everRequested && now - linkRequestedAt < backoff.delay().toNanos()) {
       return Choice.OTHER;
     }
-    backoff = everRequested ? Math.min(2 * backoff, MAX_BACKOFF_NANOS) : MIN_BACKOFF_NANOS;
+    backoff = everRequested ? backoff.next() : INITIAL_BACKOFF;
     awaitingInvitation = true;
     everRequested = true;
     linkRequestedAt = now;
@@ -97,7 +96,7 @@ final class PeerLinkState {
   /** Records a reply from the node, over any transport. */
   synchronized void onReply() {
     unanswered = false;
-    backoff = MIN_BACKOFF_NANOS;
+    backoff = INITIAL_BACKOFF;
   }
 
   /** Drops a link, unless a newer one has replaced it. */

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class PeerLinkStateTest {
   private static final long SECRET = 7;
+  private static final long BACKOFF_NANOS = PeerLinkState.INITIAL_BACKOFF.delay().toNanos();
   // the clock overflows during the test
   private static final long BEGIN = Long.MAX_VALUE - PeerLinkState.REPLY_TIMEOUT_NANOS;
 
@@ -53,13 +54,13 @@ class PeerLinkStateTest {
   void requestsLinkPeriodically() {
     assertThat(ask(BEGIN)).isEqualTo(Choice.ASK);
     peerLinkState.onReply();
-    assertThat(ask(BEGIN + PeerLinkState.MIN_BACKOFF_NANOS - 1)).isEqualTo(Choice.OTHER);
+    assertThat(ask(BEGIN + BACKOFF_NANOS - 1)).isEqualTo(Choice.OTHER);
     peerLinkState.onReply();
-    assertThat(ask(BEGIN + PeerLinkState.MIN_BACKOFF_NANOS)).isEqualTo(Choice.ASK);
+    assertThat(ask(BEGIN + BACKOFF_NANOS)).isEqualTo(Choice.ASK);
     assertThat(peerLinkState.acceptInvitation()).isTrue();
     assertThat(peerLinkState.acceptInvitation()).isFalse();
     peerLinkState.opened(link);
-    assertThat(ask(BEGIN + PeerLinkState.MIN_BACKOFF_NANOS + 1)).isEqualTo(Choice.LINK);
+    assertThat(ask(BEGIN + BACKOFF_NANOS + 1)).isEqualTo(Choice.LINK);
   }
 
   /** Repeats an unanswered request every second. */
