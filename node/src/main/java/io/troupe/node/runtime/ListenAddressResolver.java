@@ -3,26 +3,17 @@ package io.troupe.node.runtime;
 import com.typesafe.config.Config;
 import io.troupe.sharding.ClusterNode;
 import java.io.IOException;
-import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
-import java.net.Proxy;
-import java.net.ServerSocket;
-import java.net.Socket;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
  * Determines the address at which other nodes reach this one, and checks it before anything starts.
  */
 final class ListenAddressResolver {
-  private static final int BIND_ATTEMPTS = 30;
-  private static final Duration BIND_PAUSE = Duration.ofMillis(100);
-
   private ListenAddressResolver() {}
 
   /**
@@ -42,32 +33,8 @@ final class ListenAddressResolver {
     if (address.getAddress().isLoopbackAddress()) {
       requireLocalSeeds(host, address.getAddress(), seeds);
     }
-    try {
-      awaitFreePort(address, () -> LockSupport.parkNanos(BIND_PAUSE.toNanos()));
-    } catch (BindException e) {
-      throw new IOException(explainBindFailure(address.getAddress(), host, port), e);
-    }
+    PortProbe.awaitFree(host, address);
     return host;
-  }
-
-  /**
-   * Retries for a few seconds, because a closed port stays bound while its process exits, or while
-   * a child that the process was just starting holds a copy of the descriptor. The probe does not
-   * listen, so that a copy of its own descriptor cannot block the node.
-   */
-  static void awaitFreePort(InetSocketAddress address, Runnable pause) throws IOException {
-    for (int attempt = 1; ; attempt++) {
-      try (Socket probe = new Socket(Proxy.NO_PROXY)) {
-        probe.setReuseAddress(true);
-        probe.bind(address);
-        return;
-      } catch (BindException e) {
-        if (attempt == BIND_ATTEMPTS) {
-          throw e;
-        }
-      }
-      pause.run();
-    }
   }
 
   /** Returns the seeds of a new node, excluding the node itself under any name. */
@@ -134,17 +101,5 @@ final class ListenAddressResolver {
 
   private static boolean isLocal(InetAddress address) throws IOException {
     return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
-  }
-
-  private static String explainBindFailure(InetAddress address, String host, int port) {
-    try (ServerSocket any = new ServerSocket()) {
-      any.bind(new InetSocketAddress(address, 0));
-      return port < 1024
-          ? "port %d needs root; choose another with --port".formatted(port)
-          : "port %d of %s is in use, possibly by another node; choose another with --port"
-              .formatted(port, host);
-    } catch (IOException e) {
-      return host + " is not an address of this machine; set a reachable address with --host";
-    }
   }
 }

@@ -1,10 +1,10 @@
 package io.troupe.node.it;
 
+import io.troupe.node.runtime.PortProbe;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -23,13 +23,8 @@ final class FreePortFinder {
   static int find() throws IOException {
     for (int attempt = 0; attempt < COUNT; attempt++) {
       int port = FIRST + NEXT.getAndIncrement() % COUNT;
-      // A listening probe would stay bound in any child process that is just starting.
-      try (Socket probe = new Socket()) {
-        probe.setReuseAddress(true);
-        probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+      if (PortProbe.isFree(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))) {
         return port;
-      } catch (BindException inUse) {
-        // The next port may be free.
       }
     }
     throw new BindException("no free port from " + FIRST);

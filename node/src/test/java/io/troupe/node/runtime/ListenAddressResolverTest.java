@@ -6,16 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.List;
-import org.agrona.CloseHelper;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 
-@Isolated("a process that another test starts would hold a copy of its socket")
 final class ListenAddressResolverTest {
   private static final Config AUTO =
       ConfigFactory.parseString("troupe.node { host = auto, port = 0 }");
@@ -29,19 +22,6 @@ final class ListenAddressResolverTest {
     assertThat(ListenAddressResolver.resolve(AUTO, List.of("localhost:1"), List.of()))
         .isEqualTo("127.0.0.1");
     assertThat(ListenAddressResolver.resolve(AUTO, List.of(), List.of())).isEqualTo("127.0.0.1");
-  }
-
-  @Test
-  void waitsForAPortThatIsAboutToBeReleased() throws IOException {
-    try (ServerSocket holder = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      var address = new InetSocketAddress(holder.getInetAddress(), holder.getLocalPort());
-      assertThatThrownBy(() -> ListenAddressResolver.awaitFreePort(address, () -> {}))
-          .isInstanceOf(BindException.class);
-
-      ListenAddressResolver.awaitFreePort(address, () -> CloseHelper.close(holder));
-
-      assertThat(holder.isClosed()).isTrue();
-    }
   }
 
   /** This happens if /etc/hosts maps the host name to 127.0.1.1. */
