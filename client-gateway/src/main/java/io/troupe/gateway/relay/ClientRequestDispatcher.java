@@ -11,6 +11,7 @@ import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.serialization.ProxyActorResolver;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.sharding.Entities;
+import io.troupe.sharding.link.ClientRequestHandler;
 import io.troupe.sharding.link.LegacyRequestServer;
 import io.troupe.sharding.link.NodePortServer;
 import io.troupe.sharding.security.ArteryTlsProvider;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * Dispatches the requests that arrive over client links, and sends each reply back over the same
  * link.
  */
-public final class ClientRequestDispatcher implements LegacyRequestServer.Handler {
+public final class ClientRequestDispatcher implements ClientRequestHandler {
   private static final Logger LOG = LoggerFactory.getLogger(ClientRequestDispatcher.class);
 
   private static final String ARTERY = "pekko.remote.artery.";
@@ -144,7 +145,7 @@ public final class ClientRequestDispatcher implements LegacyRequestServer.Handle
   }
 
   @Override
-  public Optional<LegacyRequestServer.Handler> forUntrustedClient(
+  public Optional<ClientRequestHandler> forUntrustedClient(
       CertificateSubject client, Consumer<byte[]> eventSink) {
     return Optional.of(
         handler(
@@ -153,12 +154,12 @@ public final class ClientRequestDispatcher implements LegacyRequestServer.Handle
   }
 
   @Override
-  public LegacyRequestServer.Handler forTrustedClient(Consumer<byte[]> eventSink) {
+  public ClientRequestHandler forTrustedClient(Consumer<byte[]> eventSink) {
     return handler(
         handlerFactory.ofTrusted(gateway, news -> eventSink.accept(serializer.toBinary(news))));
   }
 
-  private LegacyRequestServer.Handler handler(ConnectionHandler connection) {
+  private ClientRequestHandler handler(ConnectionHandler connection) {
     return (request, limit, answer) -> handle(connection, request, limit, answer);
   }
 

@@ -5,7 +5,6 @@ import io.troupe.actors.security.TlsContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
@@ -19,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import org.agrona.CloseHelper;
 
 /**
  * A client's connection to a {@link NodePortServer} or a {@link LegacyRequestServer}. Thread-safe.
@@ -31,7 +29,6 @@ public final class ClientRequestConnection implements AutoCloseable {
   /** The request number reserved for messages that a node pushes to the client. */
   static final long PUSH = -1;
 
-  private static final int CONNECT_MILLIS = 2_000;
   private static final int PREAMBLE_MILLIS = 5_000;
 
   /** Generous, because TLS between two cold JVMs on a busy machine takes many seconds. */
@@ -42,7 +39,7 @@ public final class ClientRequestConnection implements AutoCloseable {
 
   private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final DuplexConnection duplexConnection;
+  private final FramedConnection connection;
   private final CompletableFuture<byte[]> greeted = new CompletableFuture<>();
   private final AtomicLong numbers = new AtomicLong();
   private final Map<Long, CompletableFuture<byte[]>> pending = new ConcurrentHashMap<>();
@@ -56,19 +53,8 @@ public final class ClientRequestConnection implements AutoCloseable {
   /** The time of the first request since the node's last message. */
   private OptionalLong awaitingSince = OptionalLong.empty();
 
-  private ClientRequestConnection(
-      SocketChannel channel, TlsContext tlsContext, int maxMessageBytes, Executor blocking)
-      throws IOException {
-    TcpLinkListener.keepAlive(channel);
-    this.duplexConnection =
-        new DuplexConnection(
-            channel,
-            tlsContext::connecting,
-            maxMessageBytes,
-            "answers",
-            this::received,
-            this::onClosed,
-            blocking);
+  private ClientRequestConnection(FramedConnection connection) {
+    this.connection = connection;
   }
 
   /** A new link, and the node at its other end. */
@@ -83,24 +69,22 @@ public final class ClientRequestConnection implements AutoCloseable {
   public static Optional<Opened> open(
       InetSocketAddress to, TlsContext tlsContext, int maxMessageBytes, Executor blocking)
       throws IOException {
-    SocketChannel channel = SocketChannel.open();
-    AutoCloseable owner = channel;
-    try {
-      channel.socket().connect(to, CONNECT_MILLIS);
-      channel.socket().setSoTimeout(PREAMBLE_MILLIS);
-      if (!PortMultiplexer.requestLink(channel.socket())) {
-        channel.close();
-        return Optional.empty();
-      }
-      ClientRequestConnection link =
-          new ClientRequestConnection(channel, tlsContext, maxMessageBytes, blocking);
-      owner = link;
-      return Optional.of(
-          new Opened(link, NodeHandshakeInfo.decode(link.greet(new byte[0], HANDSHAKE_LIMIT))));
-    } catch (IOException | RuntimeException e) {
-      CloseHelper.quietClose(owner);
-      throw e;
-    }
+    return FramedConnection.connect(
+        to,
+        FramedConnection.End.CLIENT,
+        tlsContext,
+        maxMessageBytes,
+        blocking,
+        connection -> {
+          connection.socket().setSoTimeout(PREAMBLE_MILLIS);
+          if (!PortMultiplexer.requestLink(connection.socket())) {
+            connection.close();
+            return Optional.empty();
+          }
+          var link = new ClientRequestConnection(connection);
+          byte[] reply = link.greet(new byte[0], HANDSHAKE_LIMIT);
+          return Optional.of(new Opened(link, NodeHandshakeInfo.decode(reply)));
+        });
   }
 
   /**
@@ -116,27 +100,30 @@ public final class ClientRequestConnection implements AutoCloseable {
       int maxMessageBytes,
       Executor blocking)
       throws IOException {
-    SocketChannel channel = SocketChannel.open();
-    AutoCloseable owner = channel;
-    try {
-      channel.socket().connect(to, CONNECT_MILLIS);
-      ClientRequestConnection link =
-          new ClientRequestConnection(channel, tlsContext, maxMessageBytes, blocking);
-      owner = link;
-      byte[] greeting = LegacyRequestServer.greeting(node);
-      if (!Arrays.equals(link.greet(greeting, Duration.ofMillis(CONNECT_MILLIS)), greeting)) {
-        throw new IOException("node " + node + " does not answer at " + to);
-      }
-      return link;
-    } catch (IOException | RuntimeException e) {
-      CloseHelper.quietClose(owner);
-      throw e;
-    }
+    return FramedConnection.connect(
+        to,
+        FramedConnection.End.CLIENT,
+        tlsContext,
+        maxMessageBytes,
+        blocking,
+        connection -> {
+          var link = new ClientRequestConnection(connection);
+          byte[] greeting = LegacyRequestServer.greeting(node);
+          if (!Arrays.equals(link.greet(greeting, FramedConnection.CONNECT_TIMEOUT), greeting)) {
+            throw new IOException("node " + node + " does not answer at " + to);
+          }
+          return link;
+        });
   }
 
   private byte[] greet(byte[] greeting, Duration limit) throws IOException {
-    duplexConnection.start();
-    duplexConnection.send(LengthPrefixedFrameCodec.encode(greeting));
+    connection.startReading(
+        (_, reply) -> {
+          greeted.complete(reply);
+          return this::received;
+        },
+        this::onClosed);
+    connection.send(LengthPrefixedFrameCodec.encode(greeting));
     try {
       return greeted.get(limit.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
@@ -149,10 +136,6 @@ public final class ClientRequestConnection implements AutoCloseable {
 
   private void received(byte[] message) {
     recordActivity();
-    if (!greeted.isDone()) {
-      greeted.complete(message);
-      return;
-    }
     long number = ByteBuffer.wrap(message).getLong();
     if (number == PUSH) {
       pushListener.accept(Arrays.copyOfRange(message, Long.BYTES, message.length));
@@ -186,7 +169,7 @@ public final class ClientRequestConnection implements AutoCloseable {
     CompletableFuture<byte[]> reply = new CompletableFuture<>();
     pending.put(number, reply);
     var unused = reply.whenComplete((bytes, failure) -> pending.remove(number));
-    if (!duplexConnection.send(
+    if (!connection.send(
             LengthPrefixedFrameCodec.encode(number, (int) limit.toMillis(), request))
         || closed) {
       fail(number);
@@ -230,7 +213,7 @@ public final class ClientRequestConnection implements AutoCloseable {
       pingedAt = pings == 0 ? now : pingedAt;
       pings++;
     }
-    duplexConnection.send(LengthPrefixedFrameCodec.encode(PING, 0, new byte[0]));
+    connection.send(LengthPrefixedFrameCodec.encode(PING, 0, new byte[0]));
     return alive;
   }
 
@@ -253,6 +236,6 @@ public final class ClientRequestConnection implements AutoCloseable {
 
   @Override
   public void close() {
-    duplexConnection.close();
+    connection.close();
   }
 }

@@ -4,6 +4,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.TlsContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +44,7 @@ public final class DirectPeerLinkPool implements AutoCloseable {
   }
 
   private final TlsContext tlsContext;
-  private final TcpLinkListener listener;
+  private final AcceptedConnectionSet inbound;
   private final Invitation invitation;
 
   /** Runs connects and background writes. */
@@ -55,12 +56,12 @@ public final class DirectPeerLinkPool implements AutoCloseable {
 
   private DirectPeerLinkPool(
       TlsContext tlsContext,
-      TcpLinkListener listener,
+      AcceptedConnectionSet inbound,
       Invitation invitation,
       LongSupplier nanoClock,
       InvitationRequester invitationRequester) {
     this.tlsContext = tlsContext;
-    this.listener = listener;
+    this.inbound = inbound;
     this.invitation = invitation;
     this.nanoClock = nanoClock;
     this.invitationRequester = invitationRequester;
@@ -82,23 +83,31 @@ public final class DirectPeerLinkPool implements AutoCloseable {
       InvitationRequester invitationRequester)
       throws IOException {
     long secret = new SecureRandom().nextLong();
-    TcpLinkListener listener =
-        TcpLinkListener.open(
-            host,
+    var inbound =
+        new AcceptedConnectionSet(
+            FramedConnection.End.PEER_RECEIVER,
+            tlsContext,
+            maxMessageBytes,
             MAX_LINKS,
-            (channel, ended) ->
-                new InboundPeerLink(channel, tlsContext, secret, maxMessageBytes, receiver, ended));
+            AcceptedConnectionSet.OWN_PORT_GREETING_LIMIT,
+            (connection, greeting) -> {
+              if (greeting.length != Long.BYTES || ByteBuffer.wrap(greeting).getLong() != secret) {
+                throw new IOException("the peer sent a wrong link secret");
+              }
+              connection.acknowledgeGreeting();
+              return receiver;
+            });
     return new DirectPeerLinkPool(
         tlsContext,
-        listener,
-        new Invitation(listener.port(), secret),
+        inbound,
+        new Invitation(inbound.listen(host), secret),
         nanoClock,
         invitationRequester);
   }
 
   /** The invitation for a link to this node; empty if the link limit is reached. */
   public Optional<Invitation> invitation() {
-    return listener.hasCapacity() ? Optional.of(invitation) : Optional.empty();
+    return inbound.hasCapacity() ? Optional.of(invitation) : Optional.empty();
   }
 
   /**
@@ -115,7 +124,7 @@ public final class DirectPeerLinkPool implements AutoCloseable {
     PeerLinkState peerLinkState = known.get();
     switch (peerLinkState.choose(expectsReply, nanoClock.getAsLong())) {
       case LINK -> {
-        LinkWriter link = peerLinkState.link();
+        FramedConnection link = peerLinkState.link();
         if (link != null) {
           if (link.send(LengthPrefixedFrameCodec.encode(message.get()))) {
             return true;
@@ -123,12 +132,12 @@ public final class DirectPeerLinkPool implements AutoCloseable {
           peerLinkState.drop(link);
         }
       }
-      case ASK -> invitationRequester.request(to, false);
-      case BEGIN_ANEW -> {
+      case REQUEST_LINK -> invitationRequester.request(to, false);
+      case RECONNECT -> {
         LOG.info("node={} event=link-silent", to);
         invitationRequester.request(to, true);
       }
-      case OTHER -> {}
+      case FALLBACK -> {}
     }
     return false;
   }
@@ -166,13 +175,16 @@ public final class DirectPeerLinkPool implements AutoCloseable {
 
   private void connect(
       NodeId to, PeerLinkState peerLinkState, InetSocketAddress address, Invitation invitation) {
+    byte[] greeting = ByteBuffer.allocate(Long.BYTES).putLong(invitation.secret()).array();
     try {
       peerLinkState.opened(
-          LinkWriter.connect(
+          FramedConnection.connect(
               address,
+              FramedConnection.End.PEER_SENDER,
               tlsContext,
-              LengthPrefixedFrameCodec.encode(InboundPeerLink.greeting(invitation.secret())),
-              blocking));
+              Integer.MAX_VALUE, // the receiver applies its own limit
+              blocking,
+              connection -> connection.startSending(greeting)));
       if (states.get(to) != peerLinkState) {
         peerLinkState.drop(); // the link was dropped while connecting
       }
@@ -199,7 +211,7 @@ public final class DirectPeerLinkPool implements AutoCloseable {
 
   @Override
   public void close() {
-    listener.close();
+    inbound.close();
     states.keySet().forEach(this::drop);
     blocking.shutdown();
   }

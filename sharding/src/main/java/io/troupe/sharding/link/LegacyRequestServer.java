@@ -5,11 +5,8 @@ import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /**
@@ -23,40 +20,12 @@ public final class LegacyRequestServer implements AutoCloseable {
    */
   private static final int MAX_CLIENTS = 2_048;
 
-  /** Executes requests. */
-  public interface Handler {
-    /**
-     * Handles a request on the reader thread.
-     *
-     * @param limit how long the client waits
-     * @param reply to be called at most once, from any thread
-     */
-    void handle(byte[] request, Duration limit, Consumer<byte[]> reply);
-
-    /**
-     * The handler for an untrusted client's connection. By default such clients are refused.
-     *
-     * @param push pushes an unsolicited message to the client
-     */
-    default Optional<Handler> forUntrustedClient(CertificateSubject client, Consumer<byte[]> push) {
-      return Optional.empty();
-    }
-
-    /** The handler for a trusted client's connection to the {@link NodePortServer}. */
-    default Handler forTrustedClient(Consumer<byte[]> push) {
-      return this;
-    }
-  }
-
-  private final TcpLinkListener listener;
-  private final ExecutorService blocking;
+  private final AcceptedConnectionSet links;
   private final int port;
 
-  private LegacyRequestServer(TcpLinkListener listener, ExecutorService blocking)
-      throws IOException {
-    this.listener = listener;
-    this.blocking = blocking;
-    this.port = listener.port();
+  private LegacyRequestServer(AcceptedConnectionSet links, int port) {
+    this.links = links;
+    this.port = port;
   }
 
   /**
@@ -66,27 +35,32 @@ public final class LegacyRequestServer implements AutoCloseable {
    * @param self the node id that clients must name
    */
   public static LegacyRequestServer open(
-      String host, TlsContext tlsContext, NodeId self, int maxMessageBytes, Handler handler)
+      String host, TlsContext tlsContext, NodeId self, int maxMessageBytes, ClientRequestHandler handler)
       throws IOException {
-    ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
-    ServerRequestConnection.Admission admission =
-        (greeting, client, push) ->
-            Optional.of(handler)
-                .filter(all -> Arrays.equals(greeting, greeting(self)))
-                .flatMap(
-                    all ->
-                        client.isEmpty()
-                            ? Optional.of(all)
-                            : all.forUntrustedClient(client.get(), push))
-                .map(found -> new ServerRequestConnection.Admitted(greeting, found));
-    return new LegacyRequestServer(
-        TcpLinkListener.open(
-            host,
+    var links =
+        new AcceptedConnectionSet(
+            FramedConnection.End.SERVER,
+            tlsContext,
+            maxMessageBytes,
             MAX_CLIENTS,
-            (channel, ended) ->
-                new ServerRequestConnection(
-                    channel, tlsContext, maxMessageBytes, admission, ended, blocking)),
-        blocking);
+            AcceptedConnectionSet.OWN_PORT_GREETING_LIMIT,
+            (connection, greeting) -> admit(connection, greeting, self, handler));
+    return new LegacyRequestServer(links, links.listen(host));
+  }
+
+  private static Consumer<byte[]> admit(
+      FramedConnection connection, byte[] greeting, NodeId self, ClientRequestHandler handler)
+      throws IOException {
+    if (!Arrays.equals(greeting, greeting(self))) {
+      throw new IOException("the client expects another node");
+    }
+    var link = new ServerRequestConnection(connection);
+    Optional<CertificateSubject> untrusted = connection.untrustedClient();
+    Optional<ClientRequestHandler> found =
+        untrusted.isPresent()
+            ? handler.forUntrustedClient(untrusted.get(), link::push)
+            : Optional.of(handler);
+    return link.admit(greeting, found.orElseThrow(() -> new IOException("untrusted client")));
   }
 
   /** A client's first message. It names the node, since another may have taken the port. */
@@ -103,7 +77,6 @@ public final class LegacyRequestServer implements AutoCloseable {
 
   @Override
   public void close() {
-    listener.close();
-    blocking.shutdown();
+    links.close();
   }
 }

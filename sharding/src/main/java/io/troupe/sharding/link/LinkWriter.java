@@ -2,11 +2,7 @@ package io.troupe.sharding.link;
 
 import io.troupe.actors.security.ByteBuffers;
 import io.troupe.actors.security.ByteStreamTransport;
-import io.troupe.actors.security.TlsContext;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -26,10 +22,6 @@ import org.slf4j.LoggerFactory;
 final class LinkWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LinkWriter.class);
 
-  private static final int CONNECT_MILLIS = 2_000;
-
-  private static final int HANDSHAKE_BYTES = 4096;
-
   /** The connection is closed if the peer accepts no bytes for this long. */
   private static final long STALL_MILLIS = 2_000;
 
@@ -43,7 +35,7 @@ final class LinkWriter implements AutoCloseable {
   private long queuedBytes;
 
   /**
-   * Creates a writer for a non-blocking channel.
+   * Creates a writer. The channel must be non-blocking for any write after the handshake.
    *
    * @param wire creates the layer through which all bytes pass
    * @param blocking runs tasks that may wait for the socket
@@ -58,48 +50,6 @@ final class LinkWriter implements AutoCloseable {
     this.byteStreamTransport = wire.apply(this::put);
     this.blocking = blocking;
     this.onClosed = onClosed;
-  }
-
-  /**
-   * Connects and waits for the peer's acknowledgement, since the kernel accepts connections even if
-   * the process hangs.
-   *
-   * @param greeting the first message
-   * @param blocking runs tasks that may wait for the socket
-   */
-  static LinkWriter connect(
-      InetSocketAddress to, TlsContext tlsContext, ByteBuffer greeting, Executor blocking)
-      throws IOException {
-    SocketChannel channel = SocketChannel.open();
-    try {
-      channel.socket().connect(to, CONNECT_MILLIS);
-      channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      channel.socket().setSoTimeout(CONNECT_MILLIS);
-      LinkWriter link = new LinkWriter(channel, tlsContext::connecting, blocking, () -> {});
-      link.byteStreamTransport.send(greeting);
-      link.awaitReader();
-      channel.configureBlocking(false);
-      return link;
-    } catch (IOException | RuntimeException e) {
-      channel.close();
-      throw e;
-    }
-  }
-
-  private void awaitReader() throws IOException {
-    byte[] received = new byte[HANDSHAKE_BYTES];
-    ByteArrayOutputStream answer = new ByteArrayOutputStream();
-    while (answer.size() == 0) {
-      int bytes = channel.socket().getInputStream().read(received);
-      if (bytes < 0) {
-        throw new IOException("refused");
-      }
-      byteStreamTransport.receive(
-          ByteBuffer.wrap(received, 0, bytes), plain -> answer.write(plain.get()));
-    }
-    if (answer.toByteArray()[0] != InboundPeerLink.GREETING_ACK) {
-      throw new IOException("refused");
-    }
   }
 
   /** The connection's {@link ByteStreamTransport}, which also decodes incoming bytes. */
@@ -173,10 +123,12 @@ final class LinkWriter implements AutoCloseable {
 
   /** Closes the connection and discards queued bytes. */
   @Override
-  public synchronized void close() {
-    queue.clear();
-    queuedBytes = 0;
-    CloseHelper.quietClose(channel);
+  public void close() {
+    CloseHelper.quietClose(channel); // first, to end a blocking write that holds the monitor
+    synchronized (this) {
+      queue.clear();
+      queuedBytes = 0;
+    }
     onClosed.run();
   }
 }

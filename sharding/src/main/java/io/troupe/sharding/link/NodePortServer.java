@@ -12,10 +12,9 @@ import java.nio.channels.SocketChannel;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.agrona.CloseHelper;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -38,10 +37,9 @@ public final class NodePortServer extends Setup implements AutoCloseable {
       Math.clamp(Runtime.getRuntime().maxMemory() >> 20, 4_096, 16_384);
 
   private final NodeId self;
-  private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
   private final AcceptedConnectionSet links;
   private final PortMultiplexer port;
-  private volatile Optional<LegacyRequestServer.Handler> handler = Optional.empty();
+  private volatile Optional<ClientRequestHandler> handler = Optional.empty();
   private volatile Supplier<Optional<UUID>> cluster = Optional::empty;
   private volatile Supplier<String> waitsFor = () -> "";
   private volatile Consumer<CrashNotice> crashListener = notice -> {};
@@ -52,15 +50,16 @@ public final class NodePortServer extends Setup implements AutoCloseable {
     this.self = self;
     this.links =
         new AcceptedConnectionSet(
+            FramedConnection.End.SERVER,
+            tlsContext,
+            maxMessageBytes,
             MAX_LINKS,
             ClientRequestConnection.HANDSHAKE_LIMIT,
-            (channel, ended) ->
-                new ServerRequestConnection(
-                    channel, tlsContext, maxMessageBytes, this::admit, ended, blocking));
+            (connection, greeting) -> admit(connection));
     this.port =
         new PortMultiplexer(
             address,
-            channel -> blocking.execute(() -> accept(channel)),
+            channel -> Thread.startVirtualThread(() -> accept(channel)),
             notice -> crashListener.accept(notice));
   }
 
@@ -125,7 +124,7 @@ public final class NodePortServer extends Setup implements AutoCloseable {
   }
 
   /** Serves the clients that connect from now on. */
-  public void serve(LegacyRequestServer.Handler requests) {
+  public void serve(ClientRequestHandler requests) {
     handler = Optional.of(requests);
   }
 
@@ -137,30 +136,29 @@ public final class NodePortServer extends Setup implements AutoCloseable {
   private void accept(SocketChannel channel) {
     try {
       links.accept(channel);
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException e) {
+      CloseHelper.quietClose(channel);
       LOG.warn("event=link-refused reason=\"{}\"", e.getMessage());
     }
   }
 
-  private Optional<ServerRequestConnection.Admitted> admit(
-      byte[] greeting, Optional<CertificateSubject> untrustedClient, Consumer<byte[]> push) {
-    Optional<LegacyRequestServer.Handler> found =
+  private Consumer<byte[]> admit(FramedConnection connection) {
+    var link = new ServerRequestConnection(connection);
+    Optional<CertificateSubject> untrustedClient = connection.untrustedClient();
+    Optional<ClientRequestHandler> found =
         handler.flatMap(
             all ->
                 untrustedClient.isPresent()
-                    ? all.forUntrustedClient(untrustedClient.get(), push)
-                    : Optional.of(all.forTrustedClient(push)));
+                    ? all.forUntrustedClient(untrustedClient.get(), link::push)
+                    : Optional.of(all.forTrustedClient(link::push)));
     NodeHandshakeInfo nodeHandshakeInfo =
         new NodeHandshakeInfo(self, cluster.get(), found.isPresent(), waitsFor.get());
-    return Optional.of(
-        new ServerRequestConnection.Admitted(
-            nodeHandshakeInfo.encode(), found.orElse((request, limit, reply) -> {})));
+    return link.admit(nodeHandshakeInfo.encode(), found.orElse((request, limit, reply) -> {}));
   }
 
   @Override
   public void close() {
     port.close();
     links.close();
-    blocking.shutdown();
   }
 }

@@ -16,7 +16,7 @@ final class PeerLinkState {
   /** The delay between link requests, which grows while there are no replies. */
   static final Backoff INITIAL_BACKOFF = Backoff.ofMillis(2_000, 60_000);
 
-  private @Nullable LinkWriter link;
+  private @Nullable FramedConnection link;
 
   private boolean awaitingInvitation;
 
@@ -36,11 +36,11 @@ final class PeerLinkState {
     /** Use the link. */
     LINK,
     /** Use the fallback transport, and request a link. */
-    ASK,
+    REQUEST_LINK,
     /** Use the fallback transport, request a link, and ask the node to drop its own. */
-    BEGIN_ANEW,
+    RECONNECT,
     /** Use the fallback transport. */
-    OTHER
+    FALLBACK
   }
 
   PeerLinkState(long now) {
@@ -67,16 +67,16 @@ final class PeerLinkState {
     }
     drop();
     if (everRequested && now - linkRequestedAt < backoff.delay().toNanos()) {
-      return Choice.OTHER;
+      return Choice.FALLBACK;
     }
     backoff = everRequested ? backoff.next() : INITIAL_BACKOFF;
     awaitingInvitation = true;
     everRequested = true;
     linkRequestedAt = now;
-    return silent ? Choice.BEGIN_ANEW : Choice.ASK;
+    return silent ? Choice.RECONNECT : Choice.REQUEST_LINK;
   }
 
-  synchronized @Nullable LinkWriter link() {
+  synchronized @Nullable FramedConnection link() {
     return link;
   }
 
@@ -87,7 +87,7 @@ final class PeerLinkState {
     return expected;
   }
 
-  synchronized void opened(LinkWriter fresh) {
+  synchronized void opened(FramedConnection fresh) {
     drop();
     link = fresh;
     unanswered = false;
@@ -100,7 +100,7 @@ final class PeerLinkState {
   }
 
   /** Drops a link, unless a newer one has replaced it. */
-  synchronized void drop(LinkWriter old) {
+  synchronized void drop(FramedConnection old) {
     if (link == old) {
       drop();
     }

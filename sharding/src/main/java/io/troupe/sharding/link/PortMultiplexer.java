@@ -5,18 +5,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
-import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
@@ -40,26 +37,22 @@ final class PortMultiplexer implements AutoCloseable {
   /** Anyone can send a notice, and each costs a pass over all leases. Dropping one is safe. */
   private static final int MAX_NOTICES_PER_SECOND = 16;
 
-  private static final int BACKLOG = 1_024;
   private static final int BUFFER_BYTES = 64 << 10;
 
   /** Connections that have not sent their first bytes; one more displaces the oldest. */
   private static final int MAX_UNDECIDED = 1_024;
 
-  /** After a failed accept, which usually means that no file descriptor is left. */
-  private static final long ACCEPT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  /** Short, because the same thread relays Artery's messages. */
+  private static final Duration ACCEPT_FAILURE_PAUSE = Duration.ofMillis(5);
 
-  private final ServerSocketChannel server;
-  private final Selector selector;
+  private final TcpAcceptor acceptor;
   private final Consumer<SocketChannel> links;
   private final Consumer<CrashNotice> notices;
-  private final Thread thread = Thread.ofPlatform().daemon().name("node-port").unstarted(this::run);
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
   private final SequencedSet<RelaySocket> undecided = new LinkedHashSet<>();
   private int arteryPort;
   private long noticeSecond;
   private int noticesInSecond;
-  private volatile boolean closed;
 
   /**
    * Binds the port. Connections wait in the backlog until {@link #start}.
@@ -72,16 +65,7 @@ final class PortMultiplexer implements AutoCloseable {
       throws IOException {
     this.notices = notices;
     this.links = links;
-    this.server = ServerSocketChannel.open();
-    try {
-      server.socket().bind(address, BACKLOG);
-      server.configureBlocking(false);
-      this.selector = Selector.open();
-      server.register(selector, SelectionKey.OP_ACCEPT);
-    } catch (IOException | RuntimeException e) {
-      server.close();
-      throw e;
-    }
+    this.acceptor = new TcpAcceptor(address, "node-port", ACCEPT_FAILURE_PAUSE, this::accept);
   }
 
   /** The client's side. Returns false if the peer hangs up or answers something else. */
@@ -95,52 +79,18 @@ final class PortMultiplexer implements AutoCloseable {
   }
 
   int port() {
-    return server.socket().getLocalPort();
+    return acceptor.port();
   }
 
   void start(int loopbackPortOfArtery) {
     arteryPort = loopbackPortOfArtery;
-    thread.start();
+    acceptor.start();
   }
 
-  private void run() {
-    try {
-      while (!closed) {
-        selector.select(this::ready);
-      }
-    } catch (IOException e) {
-      LOG.error("port={} event=port-failed", port(), e);
-    } finally {
-      selector.keys().forEach(key -> CloseHelper.quietClose(key.channel()));
-      CloseHelper.quietClose(selector);
-    }
-  }
-
-  private void ready(SelectionKey key) {
-    if (!(key.attachment() instanceof RelaySocket relaySocket)) {
-      accept();
-      return;
-    }
-    try {
-      relaySocket.ready();
-    } catch (IOException | RuntimeException e) { // one connection must not end the port
-      LOG.debug("event=connection-over reason=\"{}\"", e.toString());
-      relaySocket.close();
-    }
-  }
-
-  private void accept() {
-    try {
-      SocketChannel channel = server.accept();
-      if (channel != null) {
-        undecided.add(new RelaySocket(channel, false));
-      }
-      if (undecided.size() > MAX_UNDECIDED) {
-        undecided.getFirst().close();
-      }
-    } catch (IOException e) {
-      LOG.debug("event=accept-failed reason=\"{}\"", e.toString());
-      LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
+  private void accept(SocketChannel channel) throws IOException {
+    undecided.add(new RelaySocket(channel, false));
+    if (undecided.size() > MAX_UNDECIDED) {
+      undecided.getFirst().close();
     }
   }
 
@@ -167,18 +117,26 @@ final class PortMultiplexer implements AutoCloseable {
       this.channel = channel;
       this.isArtery = isArtery;
       try {
-        channel.configureBlocking(false);
-        channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-        TcpLinkListener.keepAlive(
-            channel); // Artery never writes, so it would not notice a dead host
-        this.key = channel.register(selector, SelectionKey.OP_READ, this);
+        if (isArtery) {
+          TcpAcceptor.setSocketOptions(channel);
+        }
+        this.key = acceptor.register(channel, this::onReady);
       } catch (IOException e) {
         channel.close();
         throw e;
       }
     }
 
-    void ready() throws IOException {
+    private void onReady() {
+      try {
+        transfer();
+      } catch (IOException | RuntimeException e) { // one connection must not end the port
+        LOG.debug("event=connection-over reason=\"{}\"", e.toString());
+        close();
+      }
+    }
+
+    private void transfer() throws IOException {
       RelaySocket other = peer;
       if (other == null) {
         decide();
@@ -270,15 +228,6 @@ final class PortMultiplexer implements AutoCloseable {
   /** Returns when the port is free again. */
   @Override
   public void close() {
-    closed = true;
-    selector.wakeup();
-    try {
-      thread.join(TimeUnit.SECONDS.toMillis(5));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    if (!thread.isAlive()) {
-      CloseHelper.quietCloseAll(server, selector);
-    }
+    acceptor.close();
   }
 }

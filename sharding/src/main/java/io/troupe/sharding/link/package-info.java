@@ -1,7 +1,8 @@
 /**
  * TCP connections beside Artery. Start with {@link io.troupe.sharding.link.DirectPeerLinkPool} for
  * those between nodes, and with {@link io.troupe.sharding.link.NodePortServer} for those of
- * clients.
+ * clients. Both kinds are a {@code FramedConnection}, accepted by a {@code TcpAcceptor} and limited
+ * by an {@code AcceptedConnectionSet}. See docs/internals/connections.md for the wire format.
  */
 @NullMarked
 package io.troupe.sharding.link;

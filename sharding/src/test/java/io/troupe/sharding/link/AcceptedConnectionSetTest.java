@@ -2,17 +2,20 @@ package io.troupe.sharding.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.security.TlsContext;
+import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.function.Consumer;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.agrona.CloseHelper;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -23,34 +26,8 @@ final class AcceptedConnectionSetTest {
   private static final Duration NEVER = Duration.ofHours(1);
 
   private final ServerSocketChannel server;
-  private final List<Link> links = new ArrayList<>();
-
-  private static final class Link implements TcpLinkListener.AcceptedLink {
-    final SocketChannel channel;
-    final Consumer<TcpLinkListener.AcceptedLink> ended;
-    final CountDownLatch closed = new CountDownLatch(1);
-    volatile boolean isGreeted;
-
-    Link(SocketChannel channel, Consumer<TcpLinkListener.AcceptedLink> ended) {
-      this.channel = channel;
-      this.ended = ended;
-    }
-
-    @Override
-    public void start() {}
-
-    @Override
-    public boolean isGreeted() {
-      return isGreeted;
-    }
-
-    @Override
-    public void close() {
-      CloseHelper.quietClose(channel);
-      ended.accept(this);
-      closed.countDown();
-    }
-  }
+  private final List<SocketChannel> clients = new ArrayList<>();
+  private final BlockingQueue<FramedConnection> served = new LinkedBlockingQueue<>();
 
   AcceptedConnectionSetTest() throws IOException {
     server = ServerSocketChannel.open();
@@ -59,56 +36,64 @@ final class AcceptedConnectionSetTest {
 
   @AfterEach
   void stop() throws IOException {
+    CloseHelper.closeAll(clients);
     server.close();
   }
 
-  private Link link(SocketChannel channel, Consumer<TcpLinkListener.AcceptedLink> ended) {
-    links.add(new Link(channel, ended));
-    return links.getLast();
+  private AcceptedConnectionSet newSet(int maxConnections, Duration greetingLimit) {
+    return new AcceptedConnectionSet(
+        FramedConnection.End.SERVER,
+        TlsContext.NONE,
+        100,
+        maxConnections,
+        greetingLimit,
+        (connection, greeting) -> message -> served.add(connection));
   }
 
-  private SocketChannel connect(AcceptedConnectionSet acceptedConnectionSet) throws IOException {
-    SocketChannel.open(server.getLocalAddress()).close();
+  /** Sends an empty greeting and an empty message, and returns the end that received them. */
+  private FramedConnection greet() throws IOException, InterruptedException {
+    clients.getFirst().write(ByteBuffer.allocate(2 * Integer.BYTES));
+    return served.take();
+  }
+
+  private SocketChannel connect(AcceptedConnectionSet links) throws IOException {
+    clients.add(SocketChannel.open(server.getLocalAddress()));
     SocketChannel accepted = server.accept();
-    acceptedConnectionSet.accept(accepted);
+    links.accept(accepted);
     return accepted;
   }
 
   @Test
-  void limitsTheUnfinishedHandshakesOfAHost() throws IOException {
-    try (AcceptedConnectionSet acceptedConnectionSet =
-        new AcceptedConnectionSet(4_096, NEVER, this::link)) {
+  void limitsTheUnfinishedHandshakesOfAHost() throws Exception {
+    try (AcceptedConnectionSet links = newSet(4_096, NEVER)) {
       for (int i = 0; i < AcceptedConnectionSet.MAX_HANDSHAKES_PER_HOST; i++) {
-        assertThat(connect(acceptedConnectionSet).isOpen()).isTrue();
+        assertThat(connect(links).isOpen()).isTrue();
       }
-      assertThat(connect(acceptedConnectionSet).isOpen()).isFalse();
+      assertThat(connect(links).isOpen()).isFalse();
 
-      links.getFirst().isGreeted = true;
+      assertThat(greet().isGreeted()).isTrue();
 
-      assertThat(connect(acceptedConnectionSet).isOpen()).isTrue();
+      assertThat(connect(links).isOpen()).isTrue();
     }
   }
 
   @Test
   void closesALinkThatSendsNoGreeting() throws Exception {
-    try (AcceptedConnectionSet acceptedConnectionSet =
-        new AcceptedConnectionSet(1, Duration.ofMillis(1), this::link)) {
-      connect(acceptedConnectionSet);
+    try (AcceptedConnectionSet links = newSet(1, Duration.ofMillis(1))) {
+      connect(links);
 
-      links.getFirst().closed.await();
-
-      assertThat(acceptedConnectionSet.hasCapacity()).isTrue();
+      assertThat(clients.getFirst().read(ByteBuffer.allocate(1))).isEqualTo(-1);
+      Eventually.holds("its place is free", Duration.ofSeconds(20), links::hasCapacity);
     }
   }
 
   @Test
-  void doesNotRetainAClosedLink() throws IOException {
-    try (AcceptedConnectionSet acceptedConnectionSet =
-        new AcceptedConnectionSet(1, NEVER, this::link)) {
-      connect(acceptedConnectionSet);
-      WeakReference<Link> link = new WeakReference<>(links.getFirst());
+  void doesNotRetainAClosedLink() throws Exception {
+    try (AcceptedConnectionSet links = newSet(1, NEVER)) {
+      connect(links);
+      WeakReference<FramedConnection> link = new WeakReference<>(greet());
 
-      links.removeFirst().close();
+      clients.getFirst().close();
       while (link.get() != null && !Thread.currentThread().isInterrupted()) {
         System.gc();
       }

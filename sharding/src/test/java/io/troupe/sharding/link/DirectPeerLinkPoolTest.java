@@ -2,11 +2,13 @@ package io.troupe.sharding.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -16,7 +18,9 @@ import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -130,14 +134,59 @@ class DirectPeerLinkPoolTest {
             b.directPeerLinkPool.invitation().orElseThrow().port())) {
       stranger.setSoTimeout((int) TimeUnit.SECONDS.toMillis(LIMIT_SECONDS));
       long wrong = b.directPeerLinkPool.invitation().orElseThrow().secret() + 1;
-      stranger
-          .getOutputStream()
-          .write(LengthPrefixedFrameCodec.encode(InboundPeerLink.greeting(wrong)).array());
+      stranger.getOutputStream().write(greeting(wrong));
       stranger.getOutputStream().write(LengthPrefixedFrameCodec.encode(new byte[] {66}).array());
       assertThat(readEnd(stranger)).isTrue();
     }
     a.sendFirst(b, new byte[] {1});
     assertThat(b.arrived).isEmpty();
+  }
+
+  private static byte[] greeting(long secret) {
+    return ByteBuffer.allocate(12).putInt(8).putLong(secret).array();
+  }
+
+  private static DirectPeerLinkPool open(Consumer<byte[]> receiver) throws IOException {
+    return DirectPeerLinkPool.open(HOST, TlsContext.NONE, MAX, receiver, () -> 0, (_, _) -> {});
+  }
+
+  @Test
+  void sendsTheReleasedWireFormat() throws Exception {
+    NodeId to = new NodeId(new UUID(0, 1));
+    try (DirectPeerLinkPool pool = open(message -> {});
+        ServerSocket older = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      assertThat(pool.send(to, false, () -> new byte[0])).isFalse();
+      pool.onInvitation(to, HOST, new Invitation(older.getLocalPort(), 7));
+      try (Socket peer = older.accept()) {
+        assertThat(peer.getInputStream().readNBytes(12)).isEqualTo(greeting(7));
+        peer.getOutputStream().write(1);
+
+        until(() -> pool.send(to, false, () -> new byte[] {66}));
+
+        assertThat(peer.getInputStream().readNBytes(5)).containsExactly(0, 0, 0, 1, 66);
+      }
+    }
+  }
+
+  @Test
+  void receivesTheReleasedWireFormatAndKeepsSlowSyncsInline() throws Exception {
+    BlockingQueue<Boolean> syncsInline = new LinkedBlockingQueue<>();
+    Consumer<byte[]> receiver =
+        message -> {
+          LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20)); // simulates disk latency
+          syncsInline.add(CallerRunsThread.tryEnqueueBlocking(() -> {}, () -> {}));
+        };
+    try (DirectPeerLinkPool pool = open(receiver);
+        Socket older =
+            new Socket(InetAddress.getLoopbackAddress(), pool.invitation().orElseThrow().port())) {
+      older.getOutputStream().write(greeting(pool.invitation().orElseThrow().secret()));
+      assertThat(older.getInputStream().read()).isEqualTo(1);
+
+      for (int i = 0; i < 2; i++) {
+        older.getOutputStream().write(new byte[] {0, 0, 0, 1, 66});
+        assertThat(syncsInline.take()).isTrue();
+      }
+    }
   }
 
   /** Whether the peer closed the socket, gracefully or, with unread data, by a reset. */

@@ -6,7 +6,8 @@ import io.troupe.actors.security.TlsContext;
 import io.troupe.sharding.link.PeerLinkState.Choice;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -15,33 +16,25 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class PeerLinkStateTest {
-  private static final long SECRET = 7;
   private static final long BACKOFF_NANOS = PeerLinkState.INITIAL_BACKOFF.delay().toNanos();
   // the clock overflows during the test
   private static final long BEGIN = Long.MAX_VALUE - PeerLinkState.REPLY_TIMEOUT_NANOS;
 
-  private TcpLinkListener other;
-  private LinkWriter link;
+  private ServerSocket other;
+  private FramedConnection link;
   private final PeerLinkState peerLinkState = new PeerLinkState(BEGIN);
 
   @BeforeEach
   void open() throws IOException {
-    other =
-        TcpLinkListener.open(
-            "127.0.0.1",
-            1,
-            (channel, ended) ->
-                new InboundPeerLink(channel, TlsContext.NONE, SECRET, 100, bytes -> {}, ended));
+    other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    SocketChannel channel = SocketChannel.open(other.getLocalSocketAddress());
     link =
-        LinkWriter.connect(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), other.port()),
-            TlsContext.NONE,
-            LengthPrefixedFrameCodec.encode(InboundPeerLink.greeting(SECRET)),
-            Runnable::run);
+        new FramedConnection(
+            channel, FramedConnection.End.PEER_SENDER, TlsContext.NONE, 100, Runnable::run);
   }
 
   @AfterEach
-  void close() {
+  void close() throws IOException {
     link.close();
     other.close();
   }
@@ -52,11 +45,11 @@ class PeerLinkStateTest {
 
   @Test
   void requestsLinkPeriodically() {
-    assertThat(ask(BEGIN)).isEqualTo(Choice.ASK);
+    assertThat(ask(BEGIN)).isEqualTo(Choice.REQUEST_LINK);
     peerLinkState.onReply();
-    assertThat(ask(BEGIN + BACKOFF_NANOS - 1)).isEqualTo(Choice.OTHER);
+    assertThat(ask(BEGIN + BACKOFF_NANOS - 1)).isEqualTo(Choice.FALLBACK);
     peerLinkState.onReply();
-    assertThat(ask(BEGIN + BACKOFF_NANOS)).isEqualTo(Choice.ASK);
+    assertThat(ask(BEGIN + BACKOFF_NANOS)).isEqualTo(Choice.REQUEST_LINK);
     assertThat(peerLinkState.acceptInvitation()).isTrue();
     assertThat(peerLinkState.acceptInvitation()).isFalse();
     peerLinkState.opened(link);
@@ -77,7 +70,7 @@ class PeerLinkStateTest {
     peerLinkState.opened(link);
 
     assertThat(sendUnanswered(4))
-        .containsExactly(Choice.LINK, Choice.LINK, Choice.LINK, Choice.BEGIN_ANEW);
+        .containsExactly(Choice.LINK, Choice.LINK, Choice.LINK, Choice.RECONNECT);
 
     assertThat(peerLinkState.link()).isNull();
     assertThat(link.send(LengthPrefixedFrameCodec.encode(new byte[1]))).isFalse();
@@ -85,7 +78,7 @@ class PeerLinkStateTest {
 
   @Test
   void linkRequestsBackOff() {
-    assertThat(sendUnanswered(600).stream().filter(c -> c != Choice.OTHER)).hasSizeBetween(8, 16);
+    assertThat(sendUnanswered(600).stream().filter(c -> c != Choice.FALLBACK)).hasSizeBetween(8, 16);
   }
 
   @Test

@@ -3,7 +3,7 @@ package io.troupe.sharding.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.troupe.actors.security.ByteStreamTransport;
+import io.troupe.actors.security.TlsContext;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -25,14 +25,14 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 @Isolated("it counts the open files of the process")
 @Timeout(60)
-class DuplexConnectionTest {
+class FramedConnectionTest {
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
   private static final int MAX = 2 << 20;
 
   private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
   private final ServerSocketChannel server = ServerSocketChannel.open();
 
-  DuplexConnectionTest() throws IOException {
+  FramedConnectionTest() throws IOException {
     server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
   }
 
@@ -42,20 +42,20 @@ class DuplexConnectionTest {
     blocking.shutdown();
   }
 
-  private DuplexConnection exchange(Runnable ended) throws IOException {
+  private FramedConnection connect() throws IOException {
     SocketChannel channel = SocketChannel.open(server.getLocalAddress());
-    return new DuplexConnection(
-        channel, ByteStreamTransport::plain, MAX, "test", message -> {}, ended, blocking);
+    return new FramedConnection(
+        channel, FramedConnection.End.CLIENT, TlsContext.NONE, MAX, blocking);
   }
 
   /** The peer behaves like a hung process, or one whose packets are lost. */
   @Test
   void closesWhenPeerStopsReading() throws Exception {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    DuplexConnection duplexConnection = exchange(() -> ended.complete(true));
+    FramedConnection connection = connect();
     try (SocketChannel silent = server.accept()) {
-      duplexConnection.start();
-      while (duplexConnection.send(LengthPrefixedFrameCodec.encode(new byte[1 << 20]))) {
+      connection.startReading((_, _) -> message -> {}, () -> ended.complete(true));
+      while (connection.send(LengthPrefixedFrameCodec.encode(new byte[1 << 20]))) {
         assertThat(silent.isOpen()).isTrue();
       }
       Eventually.holds("the end", Duration.ofSeconds(20), ended::isDone);
@@ -63,7 +63,7 @@ class DuplexConnectionTest {
   }
 
   @Test
-  void unstartedConnectionLeaksNoDescriptors() throws Exception {
+  void closedConnectionLeaksNoDescriptors() throws Exception {
     assumeTrue(Files.isDirectory(DESCRIPTORS));
     openAndClose(10);
     long before = descriptors();
@@ -74,7 +74,11 @@ class DuplexConnectionTest {
 
   private void openAndClose(int times) throws IOException {
     for (int i = 0; i < times; i++) {
-      exchange(() -> {}).close();
+      connect().close();
+      server.accept().close();
+      try (FramedConnection started = connect()) {
+        started.startReading((_, _) -> message -> {}, () -> {});
+      }
       server.accept().close();
     }
   }
@@ -87,16 +91,14 @@ class DuplexConnectionTest {
 
   @Test
   void closesConnectionIfLinkCreationFails() throws Exception {
-    try (TcpLinkListener listener =
-            TcpLinkListener.open(
-                "127.0.0.1",
-                5,
-                (channel, ended) -> {
+    try (TcpAcceptor acceptor = new TcpAcceptor(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "test", Duration.ZERO, channel -> {
                   throw new IOException("no file descriptor is left");
                 });
         SocketChannel client =
             SocketChannel.open(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port()))) {
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), acceptor.port()))) {
+      acceptor.start();
+
       assertThat(client.read(ByteBuffer.allocate(1))).isEqualTo(-1);
     }
   }
