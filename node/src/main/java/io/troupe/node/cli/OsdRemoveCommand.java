@@ -62,8 +62,7 @@ final class OsdRemoveCommand extends OsdEvacuationCommand {
       CliConnection troupe, DirectoryView view, NodeId node) throws InterruptedException {
     Deadline deadline = Deadline.after(FAILOVER_TIMEOUT);
     List<PartitionStatus> reports = troupe.awaitWithRetry(troupe.client()::partitions);
-    while (isFailingOver(view, reports, node)
-        && !deadline.hasExpired()) {
+    while (isFailingOver(view, reports, node) && !deadline.hasExpired()) {
       TimeUnit.MILLISECONDS.sleep(500);
       reports = troupe.awaitWithRetry(troupe.client()::partitions);
     }

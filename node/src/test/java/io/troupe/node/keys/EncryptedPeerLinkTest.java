@@ -34,7 +34,13 @@ final class EncryptedPeerLinkTest {
 
   private final CompletableFuture<byte[]> received = new CompletableFuture<>();
   private final DirectPeerLinkPool pool =
-      DirectPeerLinkPool.open(HOST, KEYS.security(SecurityMode.TLS), 100, received::complete, System::nanoTime, (_, _) -> {});
+      DirectPeerLinkPool.open(
+          HOST,
+          KEYS.security(SecurityMode.TLS),
+          100,
+          received::complete,
+          System::nanoTime,
+          (_, _) -> {});
   private final Invitation invitation = pool.invitation().orElseThrow();
 
   EncryptedPeerLinkTest() throws IOException {}
@@ -46,7 +52,10 @@ final class EncryptedPeerLinkTest {
 
   @Test
   void deliversAMessage() throws Exception {
-    Eventually.holds("the link opens", Duration.ofSeconds(40), () -> {
+    Eventually.holds(
+        "the link opens",
+        Duration.ofSeconds(40),
+        () -> {
           pool.onInvitation(SELF, HOST, invitation);
           return pool.send(SELF, false, () -> new byte[] {66});
         });
@@ -59,7 +68,8 @@ final class EncryptedPeerLinkTest {
     var subject = CertificateSubject.newUntrustedClient("laptop", Grant.ALL);
     var key = KEYS.authority().issue(subject, Instant.now(), Duration.ofDays(1));
 
-    assertThatIOException().isThrownBy(() -> awaitReplyToGreeting(TlsContext.of(SecurityMode.TLS, key)));
+    assertThatIOException()
+        .isThrownBy(() -> awaitReplyToGreeting(TlsContext.of(SecurityMode.TLS, key)));
   }
 
   private void awaitReplyToGreeting(TlsContext tls) throws IOException {

@@ -169,8 +169,7 @@ public final class ClientRequestConnection implements AutoCloseable {
     CompletableFuture<byte[]> reply = new CompletableFuture<>();
     pending.put(number, reply);
     var unused = reply.whenComplete((bytes, failure) -> pending.remove(number));
-    if (!connection.send(
-            LengthPrefixedFrameCodec.encode(number, (int) limit.toMillis(), request))
+    if (!connection.send(LengthPrefixedFrameCodec.encode(number, (int) limit.toMillis(), request))
         || closed) {
       fail(number);
     }

@@ -20,7 +20,8 @@ public interface ClientRequestHandler {
    *
    * @param push pushes an unsolicited message to the client
    */
-  default Optional<ClientRequestHandler> forUntrustedClient(CertificateSubject client, Consumer<byte[]> push) {
+  default Optional<ClientRequestHandler> forUntrustedClient(
+      CertificateSubject client, Consumer<byte[]> push) {
     return Optional.empty();
   }
 

@@ -42,9 +42,9 @@ final class FramedConnection implements AutoCloseable {
     /** Sends log messages to another node. It has no reader thread. */
     PEER_SENDER,
     /**
-     * Receives log messages from a trusted node. It sends nothing after the handshake, so its socket
-     * can block, which saves a system call per read. It has no idle timeout, and its thread also
-     * runs log syncs, however long they take.
+     * Receives log messages from a trusted node. It sends nothing after the handshake, so its
+     * socket can block, which saves a system call per read. It has no idle timeout, and its thread
+     * also runs log syncs, however long they take.
      */
     PEER_RECEIVER
   }

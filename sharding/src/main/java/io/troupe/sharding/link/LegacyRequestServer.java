@@ -35,7 +35,11 @@ public final class LegacyRequestServer implements AutoCloseable {
    * @param self the node id that clients must name
    */
   public static LegacyRequestServer open(
-      String host, TlsContext tlsContext, NodeId self, int maxMessageBytes, ClientRequestHandler handler)
+      String host,
+      TlsContext tlsContext,
+      NodeId self,
+      int maxMessageBytes,
+      ClientRequestHandler handler)
       throws IOException {
     var links =
         new AcceptedConnectionSet(

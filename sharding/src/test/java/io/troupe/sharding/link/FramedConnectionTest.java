@@ -91,7 +91,12 @@ class FramedConnectionTest {
 
   @Test
   void closesConnectionIfLinkCreationFails() throws Exception {
-    try (TcpAcceptor acceptor = new TcpAcceptor(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "test", Duration.ZERO, channel -> {
+    try (TcpAcceptor acceptor =
+            new TcpAcceptor(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                "test",
+                Duration.ZERO,
+                channel -> {
                   throw new IOException("no file descriptor is left");
                 });
         SocketChannel client =

@@ -78,7 +78,8 @@ class PeerLinkStateTest {
 
   @Test
   void linkRequestsBackOff() {
-    assertThat(sendUnanswered(600).stream().filter(c -> c != Choice.FALLBACK)).hasSizeBetween(8, 16);
+    assertThat(sendUnanswered(600).stream().filter(c -> c != Choice.FALLBACK))
+        .hasSizeBetween(8, 16);
   }
 
   @Test
