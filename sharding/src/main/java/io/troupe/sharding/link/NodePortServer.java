@@ -138,7 +138,7 @@ public final class NodePortServer extends Setup implements AutoCloseable {
       links.accept(channel);
     } catch (IOException | RuntimeException e) {
       CloseHelper.quietClose(channel);
-      LOG.warn("event=link-refused reason=\"{}\"", e.getMessage());
+      LOG.warn("event=link-refused reason=\"{}\"", e.getMessage(), e);
     }
   }
 
