@@ -1,5 +1,6 @@
 package io.troupe.sharding.link;
 
+import io.troupe.actors.time.Backoff;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -13,17 +14,15 @@ final class PeerLinkState {
   static final long REPLY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** The delay between link requests, which grows while there are no replies. */
-  static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(2);
+  static final Backoff INITIAL_BACKOFF = Backoff.ofMillis(2_000, 60_000);
 
-  private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-  private @Nullable LinkWriter link;
+  private @Nullable FramedConnection link;
 
   private boolean awaitingInvitation;
 
   private boolean everRequested;
   private long linkRequestedAt;
-  private long backoff = MIN_BACKOFF_NANOS;
+  private Backoff backoff = INITIAL_BACKOFF;
 
   /** Whether a request awaits its reply. */
   private boolean unanswered;
@@ -37,11 +36,11 @@ final class PeerLinkState {
     /** Use the link. */
     LINK,
     /** Use the fallback transport, and request a link. */
-    ASK,
+    REQUEST_LINK,
     /** Use the fallback transport, request a link, and ask the node to drop its own. */
-    BEGIN_ANEW,
+    RECONNECT,
     /** Use the fallback transport. */
-    OTHER
+    FALLBACK
   }
 
   PeerLinkState(long now) {
@@ -67,17 +66,17 @@ final class PeerLinkState {
       return Choice.LINK;
     }
     drop();
-    if (everRequested && now - linkRequestedAt < backoff) {
-      return Choice.OTHER;
+    if (everRequested && now - linkRequestedAt < backoff.delay().toNanos()) {
+      return Choice.FALLBACK;
     }
-    backoff = everRequested ? Math.min(2 * backoff, MAX_BACKOFF_NANOS) : MIN_BACKOFF_NANOS;
+    backoff = everRequested ? backoff.next() : INITIAL_BACKOFF;
     awaitingInvitation = true;
     everRequested = true;
     linkRequestedAt = now;
-    return silent ? Choice.BEGIN_ANEW : Choice.ASK;
+    return silent ? Choice.RECONNECT : Choice.REQUEST_LINK;
   }
 
-  synchronized @Nullable LinkWriter link() {
+  synchronized @Nullable FramedConnection link() {
     return link;
   }
 
@@ -88,7 +87,7 @@ final class PeerLinkState {
     return expected;
   }
 
-  synchronized void opened(LinkWriter fresh) {
+  synchronized void opened(FramedConnection fresh) {
     drop();
     link = fresh;
     unanswered = false;
@@ -97,11 +96,11 @@ final class PeerLinkState {
   /** Records a reply from the node, over any transport. */
   synchronized void onReply() {
     unanswered = false;
-    backoff = MIN_BACKOFF_NANOS;
+    backoff = INITIAL_BACKOFF;
   }
 
   /** Drops a link, unless a newer one has replaced it. */
-  synchronized void drop(LinkWriter old) {
+  synchronized void drop(FramedConnection old) {
     if (link == old) {
       drop();
     }
