@@ -15,6 +15,7 @@ import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.pekko.LsmStores;
+import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.group.Mastership;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
@@ -22,6 +23,7 @@ import io.troupe.sharding.group.ReplicationGroupSpec;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -329,6 +332,37 @@ final class MultiNodeGroupTest {
           .withMessageContaining("not served under epoch " + another);
     }
     assertThat(contents(master)).isEmpty();
+  }
+
+  @Test
+  void oneLeadershipServesAndTheNextFencesItsWrites() throws Exception {
+    int first = awaitMaster(-1);
+    int second = (first + 1) % 3;
+    List<GroupLeadership> leaderships =
+        members.stream().map(m -> new GroupLeadership(() -> m, InstantSource.system())).toList();
+    GroupLeadership old = leaderships.get(first);
+    GroupLeadership next = leaderships.get(second);
+    assertThat(leaderships).filteredOn(GroupLeadership::tryBegin).containsExactly(old);
+    assertThat(commit(first, "a", old)).succeedsWithin(ClusterNodeFixture.LIMIT);
+    eventually("the successor to catch up", () -> contents(second).containsKey("a"));
+
+    old.group().moveTo(node(second), () -> {});
+    eventually("the next leadership", next::tryBegin);
+
+    assertThat(leaderships).filteredOn(GroupLeadership::serves).containsExactly(next);
+    for (int at : List.of(first, second)) {
+      assertThat(commit(at, "late", old))
+          .failsWithin(ClusterNodeFixture.LIMIT)
+          .withThrowableOfType(ExecutionException.class);
+    }
+    assertThat(commit(second, "b", next)).succeedsWithin(ClusterNodeFixture.LIMIT);
+    assertThat(contents(second)).containsOnlyKeys("a", "b");
+  }
+
+  private CompletionStage<Long> commit(int at, String key, GroupLeadership writer) {
+    Index index = store(nodes.get(at).system).index("t");
+    WriteBatch batch = new WriteBatch().put(index, key.getBytes(UTF_8), key.getBytes(UTF_8));
+    return members.get(at).commitRoute().orElseThrow().commit(batch, writer.epoch().number());
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.ProposalException;
+import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.replicated.MemberId;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +19,7 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** A handle on this node's member of a replication group. Thread-safe. */
-public final class ReplicationGroupHandle {
+public final class ReplicationGroupHandle implements ReplicationGroup {
   /**
    * Limits hand-overs for a local fault, which persists and would otherwise cause them repeatedly.
    */
@@ -88,7 +89,7 @@ public final class ReplicationGroupHandle {
     store.observe(observer);
   }
 
-  /** The most recently published mastership. Callers must check its validity against the clock. */
+  @Override
   public Mastership mastership() {
     return witnesses.contains(self) ? Mastership.NONE : mastership;
   }
@@ -97,7 +98,12 @@ public final class ReplicationGroupHandle {
     mastership = now;
   }
 
-  /** The group's recent status on its master; on other members it lists no members. */
+  @Override
+  public Optional<CommitRoute> commitRoute() {
+    return Optional.of(new GroupCommitRoute(this));
+  }
+
+  @Override
   public GroupStatus status() {
     return status;
   }
@@ -148,12 +154,12 @@ public final class ReplicationGroupHandle {
                 .completeExceptionally(new IllegalStateException("this node has left " + id)));
   }
 
-  /** Whether this node and a majority recently accepted writes that need space. */
+  @Override
   public boolean hasSpace() {
     return hasSpace;
   }
 
-  /** Whether this member is full and about to hand over to one that has space. */
+  @Override
   public boolean isHandingOverForSpace() {
     return handingOverForSpace;
   }
@@ -249,19 +255,12 @@ public final class ReplicationGroupHandle {
     return beforeHandOver;
   }
 
-  /**
-   * Hands the mastership to a member once that member has caught up.
-   *
-   * @param onDeclined runs if that member does not respond or is incomplete; it must not block
-   */
+  @Override
   public void moveTo(NodeId node, Runnable onDeclined) {
     member.tell(new GroupMemberCommand.MoveTo(node, onDeclined));
   }
 
-  /**
-   * Stops serving. Proposals are refused until some member, possibly this one, serves in a new
-   * epoch.
-   */
+  @Override
   public void stepDown() {
     member.tell(new GroupMemberCommand.StepDown());
   }
@@ -270,11 +269,7 @@ public final class ReplicationGroupHandle {
     soleVoter = now;
   }
 
-  /**
-   * Hands over to another member if possible, because this one is missing data.
-   *
-   * @return whether another member may take over shortly; otherwise this one must keep serving
-   */
+  @Override
   public synchronized boolean tryHandOver() {
     long now = System.nanoTime();
     if (soleVoter) {
