@@ -12,7 +12,6 @@ import io.troupe.sharding.directory.DirSettings;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
@@ -28,20 +27,18 @@ public final class DirRole {
   private static final Duration BEGIN_RETRY_DELAY = Duration.ofSeconds(1);
 
   private final ActorSystem<?> system;
-  private final Optional<DirReplicationGroup> group;
+  private final DirReplicationGroup group;
   private final AtomicReference<@Nullable Entities> entities = new AtomicReference<>();
 
   /** Creates the role before any entity is hosted. */
   public DirRole(ActorSystem<?> system) {
     this.system = system;
-    int replicas = DirReplicaCount.of(system.settings().config());
-    this.group =
-        replicas > 1 ? Optional.of(new DirReplicationGroup(system, replicas)) : Optional.empty();
+    this.group = new DirReplicationGroup(system, DirReplicaCount.of(system.settings().config()));
   }
 
   /** Whether the DIR is replicated across several nodes. */
   public boolean isReplicated() {
-    return group.isPresent();
+    return !group.current().isSole();
   }
 
   /** The entity type to host. Call {@link #started} once the entities are reachable. */
@@ -57,10 +54,7 @@ public final class DirRole {
                 }
               };
           DirSettings limits = DirSettings.of(system.settings().config().getConfig("troupe"));
-          Clock clock = Clock.systemUTC();
-          return group
-              .map(g -> DirEntity.create(volumes, limits, g, clock))
-              .orElseGet(() -> DirEntity.create(volumes, limits, clock));
+          return DirEntity.create(volumes, limits, group::current, Clock.systemUTC());
         },
         new DirEntity.Stop(),
         1,
@@ -84,7 +78,6 @@ public final class DirRole {
     NodeId self = DirViewCache.get(system).self();
     Runnable begin = () -> all.tell(self, new DirEntity.Begin());
     return group
-        .orElseThrow()
         .participate(
             self,
             replicationGroupHost,

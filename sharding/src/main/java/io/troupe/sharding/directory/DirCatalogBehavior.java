@@ -13,7 +13,6 @@ import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -23,6 +22,7 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.Fenced;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.joining.FencedNodes;
 import java.time.Clock;
 import java.time.Duration;
@@ -67,11 +67,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
 
   private final ActorContext<DirectoryCommand> context;
   private final DirStateMachine core;
-  private final DirLeadership leadership;
-
-  /** The master epoch, outside which this behavior's state is invalid. */
-  private final Epoch epoch;
-
+  private final GroupLeadership leadership;
   private final Clock clock;
 
   /** The clock that measures how long services have been silent. */
@@ -88,22 +84,22 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
       ActorContext<DirectoryCommand> context,
       TimerScheduler<DirectoryCommand> timers,
       BiConsumer<PartitionId, VolumeCommand> volumes,
-      DirStateMachine core,
-      MasterBalancer masterBalancer,
-      DirLeadership leadership,
-      Epoch epoch,
-      Clock clock,
-      InstantSource time) {
+      DirSettings limits,
+      GroupLeadership leadership,
+      Clock clock) {
     super(PersistenceId.ofUniqueId(DirEntity.PERSISTENCE_ID));
     this.context = context;
     this.timers = timers;
     this.work = new VolumeLifecycleRequester(context, volumes);
-    this.core = core;
-    this.masterBalancer = masterBalancer;
+    this.core =
+        leadership.isSole() // no other master has published a view
+            ? new DirStateMachine(limits, clock.instant())
+            : new DirStateMachine(
+                limits, clock.instant(), DirViewCache.get(context.getSystem()).view());
+    this.masterBalancer = new MasterBalancer(limits.balanceInterval(), clock.instant());
     this.leadership = leadership;
-    this.epoch = epoch;
     this.clock = clock;
-    this.time = time;
+    this.time = new JumpFilteringClock(clock, limits.offlineAfter());
     timers.startTimerWithFixedDelay(new Retry(), RETRY);
   }
 
@@ -117,7 +113,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
     return new SnapshotAdapter<>() {
       @Override
       public Object toJournal(DirectoryState state) {
-        return new Fenced(epoch.number(), state);
+        return new Fenced(leadership.epoch().number(), state);
       }
 
       @Override
@@ -140,7 +136,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
         .forAnyState()
         .onCommand(DirEntity.Stop.class, (state, s) -> Effect().stop())
         .onCommand(
-            command -> !leadership.mastership().epoch().equals(epoch), this::stopOnEpochChange)
+            command -> !leadership.isCurrent(), this::stopOnEpochChange)
         .onCommand(
             command -> !mayServe(command),
             (state, command) -> {
@@ -203,7 +199,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
    */
   private Effect<DirectoryState> stopOnEpochChange(DirectoryState state, DirectoryCommand command) {
     DirEntity.refuse(command);
-    context.getLog().info("epoch={} event=directory-ends", epoch.number());
+    context.getLog().info("epoch={} event=directory-ends", leadership.epoch().number());
     return Effect().stop();
   }
 
@@ -213,7 +209,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
    */
   private boolean mayServe(DirectoryCommand command) {
     return command instanceof DirectoryCommand.Local
-        || leadership.mastership().isValid(clock.instant());
+        || leadership.holdsLease();
   }
 
   /**
@@ -235,7 +231,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
   private Effect<DirectoryState> retry(DirectoryState state, Retry command) {
     state.volumes().forEach(work::ask);
     Optional<DirectoryState> withNewMembers =
-        CatalogMembershipUpdates.reported(state, leadership.group());
+        CatalogMembershipUpdates.reported(state, leadership.group().status());
     if (withNewMembers.isPresent()) {
       return Effect().persist(withNewMembers.get()).thenRun(this::publish);
     }
@@ -301,7 +297,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
       return onRepeatedCreate(earlier.get(), command.replyTo());
     }
     // Only new volumes are refused. Other changes are needed to serve, and use the store's reserve.
-    if (!LsmStores.get(context.getSystem()).store().hasRoom() || !leadership.hasSpace()) {
+    if (!LsmStores.get(context.getSystem()).store().hasRoom() || !leadership.group().hasSpace()) {
       return Effect().reply(command.replyTo(), noSpace());
     }
     Result<List<OsdSet>> sets = core.planSets(state, command.policy(), time.instant());
@@ -366,7 +362,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
   }
 
   private Result<VolumeRecord> noSpace() {
-    return leadership.isHandingOverForSpace()
+    return leadership.group().isHandingOverForSpace()
         ? Result.failed(
             Errno.EAGAIN, "a node with free space is about to take over the DIR; try again")
         : Result.failed(
@@ -448,7 +444,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
             core.confirmedOnline(state, Role.DIR, time.instant())::contains);
     if (changed instanceof Result.Ok
         && command.change() instanceof PartitionChange.MoveMaster(NodeId to)) {
-      leadership.moveTo(to);
+      leadership.group().moveTo(to, () -> {});
     }
     return persistAndReply(changed, command.replyTo());
   }
@@ -472,7 +468,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
     NodeId self = DirViewCache.get(context.getSystem()).self();
     PartitionRecord keepers =
         state.dirGroup().orElseGet(() -> PartitionRecord.first(List.of(self)));
-    List<MemberStatus> members = leadership.group().members();
+    List<MemberStatus> members = leadership.group().status().members();
     if (keepers.isReplicated() && members.isEmpty()) {
       return Result.failed(
           Errno.EAGAIN, "the DIR's membership is not known yet; try again in a few seconds");

@@ -3,22 +3,17 @@ package io.troupe.sharding.directory;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.sharding.DirViewCache;
-import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Clock;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
-import org.apache.pekko.actor.typed.ActorSystem;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/**
- * The DIR's entity. In a replicated DIR it serves only while its node is master, and then behaves
- * as {@link DirCatalogBehavior}.
- */
+/** The DIR's entity. While its node is master, it behaves as {@link DirCatalogBehavior}. */
 public final class DirEntity {
   static final String PERSISTENCE_ID = "Directory";
 
@@ -31,77 +26,40 @@ public final class DirEntity {
   private DirEntity() {}
 
   /**
-   * Creates the behavior of an unreplicated DIR.
+   * Creates the behavior of one member of the DIR. It loads its state only when the node is master,
+   * since only then does the store have all acknowledged changes.
    *
    * @param volumes sends a command to a volume's partition
-   */
-  public static Behavior<DirectoryCommand> create(
-      BiConsumer<PartitionId, VolumeCommand> volumes, DirSettings limits, Clock clock) {
-    return catalog(
-        volumes,
-        limits,
-        system -> new DirStateMachine(limits, clock.instant()),
-        DirLeadership.UNREPLICATED,
-        DirLeadership.UNREPLICATED.mastership().epoch(),
-        clock);
-  }
-
-  /**
-   * Creates the behavior of one member of a replicated DIR. It loads its state only when the node
-   * is master, since only then does the store have all acknowledged changes.
-   *
-   * @param volumes sends a command to a volume's partition
-   * @param leadership this node's leadership status
    */
   public static Behavior<DirectoryCommand> create(
       BiConsumer<PartitionId, VolumeCommand> volumes,
       DirSettings limits,
-      DirLeadership leadership,
+      Supplier<ReplicationGroup> group,
       Clock clock) {
+    GroupLeadership leadership = new GroupLeadership(group, clock);
+    Behavior<DirectoryCommand> catalog =
+        Behaviors.setup(
+            context ->
+                Behaviors.withTimers(
+                    timers ->
+                        new DirCatalogBehavior(
+                            context, timers, volumes, limits, leadership, clock)));
+    if (leadership.serves()) {
+      return catalog;
+    }
     return Behaviors.receive(
         (context, command) -> {
-          Mastership now = leadership.mastership();
           if (command instanceof Stop) {
             return Behaviors.stopped();
           }
-          if (!now.isValid(clock.instant())) {
+          if (!leadership.tryBegin()) {
             refuse(command);
             return Behaviors.same();
           }
-          context.getLog().info("epoch={} event=directory-serves", now.epoch().number());
+          context.getLog().info("epoch={} event=directory-serves", leadership.epoch().number());
           context.getSelf().tell(command);
-          return catalog(
-              volumes,
-              limits,
-              system ->
-                  new DirStateMachine(limits, clock.instant(), DirViewCache.get(system).view()),
-              leadership,
-              now.epoch(),
-              clock);
+          return catalog;
         });
-  }
-
-  private static Behavior<DirectoryCommand> catalog(
-      BiConsumer<PartitionId, VolumeCommand> volumes,
-      DirSettings limits,
-      Function<ActorSystem<?>, DirStateMachine> core,
-      DirLeadership leadership,
-      Epoch epoch,
-      Clock clock) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers ->
-                    new DirCatalogBehavior(
-                        context,
-                        timers,
-                        volumes,
-                        core.apply(context.getSystem()),
-                        new MasterBalancer(limits.balanceInterval(), clock.instant()),
-                        leadership,
-                        epoch,
-                        clock,
-                        new JumpFilteringClock(clock, limits.offlineAfter()))));
   }
 
   /**

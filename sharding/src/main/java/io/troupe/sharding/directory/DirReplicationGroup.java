@@ -8,15 +8,12 @@ import io.troupe.lsm.Store;
 import io.troupe.lsm.group.GroupMemberStorage;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.GroupStore;
-import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.lsm.pekko.PersistenceRanges;
 import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.group.DamagedMemberTracker;
-import io.troupe.sharding.group.GroupCommitRoute;
 import io.troupe.sharding.group.GroupIds;
-import io.troupe.sharding.group.GroupStatus;
-import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.ReplicationGroup;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.group.ReplicationGroupSpec;
@@ -28,13 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
-import org.jspecify.annotations.Nullable;
 
-/**
- * This node's participation in a replicated DIR. It provides both the entity's right to act and the
- * route of its writes, because the two must agree. Thread-safe.
- */
-public final class DirReplicationGroup implements DirLeadership {
+/** This node's participation in the DIR's group. Thread-safe. */
+public final class DirReplicationGroup {
   private static final CellId CELL = new CellId("directory");
 
   /** The keys that the DIR owns in a node's store. */
@@ -43,7 +36,7 @@ public final class DirReplicationGroup implements DirLeadership {
 
   private final ActorSystem<?> system;
   private final int replicas;
-  private volatile @Nullable ReplicationGroupHandle group;
+  private volatile ReplicationGroup group;
 
   /**
    * Routes the DIR entity's writes to the group. Must run before the entity first starts on this
@@ -52,49 +45,15 @@ public final class DirReplicationGroup implements DirLeadership {
   public DirReplicationGroup(ActorSystem<?> system, int replicas) {
     this.system = system;
     this.replicas = replicas;
+    this.group = replicas > 1 ? ReplicationGroup.ABSENT : ReplicationGroup.SOLE;
     LsmStores.get(system)
         .addRoute(
-            id -> id.equals(DirEntity.PERSISTENCE_ID) ? Optional.of(route()) : Optional.empty());
+            id -> id.equals(DirEntity.PERSISTENCE_ID) ? group.commitRoute() : Optional.empty());
   }
 
-  private CommitRoute route() {
-    ReplicationGroupHandle g = group;
-    return g == null
-        ? GroupCommitRoute.closed("this node is not an active DIR member")
-        : new GroupCommitRoute(g);
-  }
-
-  /** Returns NONE while this node does not participate. */
-  @Override
-  public Mastership mastership() {
-    ReplicationGroupHandle g = group;
-    return g == null ? Mastership.NONE : g.mastership();
-  }
-
-  @Override
-  public GroupStatus group() {
-    ReplicationGroupHandle g = group;
-    return g == null ? GroupStatus.NONE : g.status();
-  }
-
-  @Override
-  public boolean hasSpace() {
-    ReplicationGroupHandle g = group;
-    return g == null || g.hasSpace();
-  }
-
-  @Override
-  public boolean isHandingOverForSpace() {
-    ReplicationGroupHandle g = group;
-    return g != null && g.isHandingOverForSpace();
-  }
-
-  @Override
-  public void moveTo(NodeId node) {
-    ReplicationGroupHandle g = group;
-    if (g != null) {
-      g.moveTo(node, () -> {});
-    }
+  /** The group as this node sees it now. */
+  public ReplicationGroup current() {
+    return group;
   }
 
   /**
@@ -107,6 +66,9 @@ public final class DirReplicationGroup implements DirLeadership {
    */
   public CompletionStage<Done> participate(
       NodeId self, ReplicationGroupHost replicationGroupHost, Runnable onServing) {
+    if (group.isSole()) {
+      throw new IllegalStateException("a DIR with one replica has no log to participate in");
+    }
     Config config = system.settings().config().getConfig("troupe.directory");
     Store store = LsmStores.get(system).store();
     DirMemberListStore members = new DirMemberListStore(store);
@@ -208,7 +170,11 @@ public final class DirReplicationGroup implements DirLeadership {
               new ReplicationGroupSpec(
                   GroupIds.DIR, CELL.name(), CELL, startMode, known, RANGES, lease),
               onServing)
-          .thenApply(joined -> group = joined);
+          .thenApply(
+              joined -> {
+                group = joined;
+                return joined;
+              });
     }
 
     @Override
@@ -222,7 +188,7 @@ public final class DirReplicationGroup implements DirLeadership {
           .leave(GroupIds.DIR, RANGES, view)
           .thenApply(
               left -> {
-                group = left ? null : group;
+                group = left ? ReplicationGroup.ABSENT : group;
                 return left;
               });
     }

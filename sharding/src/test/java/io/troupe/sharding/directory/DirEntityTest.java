@@ -24,6 +24,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.LsmPluginConfig;
 import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.ReplicationGroup;
 import io.troupe.testkit.Eventually;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -82,6 +83,7 @@ final class DirEntityTest {
                     100,
                     Duration.ZERO,
                     Duration.ofMinutes(10)),
+                () -> ReplicationGroup.SOLE,
                 Clock.systemUTC()));
     register();
   }
@@ -212,6 +214,7 @@ final class DirEntityTest {
                     100,
                     Duration.ZERO,
                     Duration.ofMinutes(10)),
+                () -> ReplicationGroup.SOLE,
                 Clock.systemUTC()));
     register();
     TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
@@ -292,7 +295,7 @@ final class DirEntityTest {
     return member(() -> Objects.requireNonNull(mastership.get()));
   }
 
-  private ActorRef<DirectoryCommand> member(DirLeadership dirLeadership) {
+  private ActorRef<DirectoryCommand> member(ReplicationGroup group) {
     return kit.spawn(
         DirEntity.create(
             (partition, command) -> volumes.ref().tell(command),
@@ -302,12 +305,12 @@ final class DirEntityTest {
                 100,
                 Duration.ZERO,
                 Duration.ofMinutes(10)),
-            dirLeadership,
+            () -> group,
             Clock.systemUTC()));
   }
 
   /** The master of a replicated DIR whose disks are nearly full. */
-  private record FullDiskLeadership(boolean isHandingOverForSpace) implements DirLeadership {
+  private record FullDiskGroup(boolean isHandingOverForSpace) implements ReplicationGroup {
     @Override
     public Mastership mastership() {
       return mastershipOf(7);
@@ -323,11 +326,11 @@ final class DirEntityTest {
   void fullMasterReturnsEagainWhileHandingOver() {
     kit.stop(directory);
 
-    directory = member(new FullDiskLeadership(true));
+    directory = member(new FullDiskGroup(true));
     assertThat(((Result.Failed<VolumeRecord>) refusal()).errno()).isEqualTo(Errno.EAGAIN);
     kit.stop(directory);
 
-    directory = member(new FullDiskLeadership(false));
+    directory = member(new FullDiskGroup(false));
     assertThat(((Result.Failed<VolumeRecord>) refusal()).errno()).isEqualTo(Errno.ENOSPC);
   }
 
