@@ -3,7 +3,6 @@ package io.troupe.mrc;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.file.FileCommand;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
@@ -20,7 +19,6 @@ import io.troupe.mrc.placement.HashedDirectoryPlacement;
 import io.troupe.mrc.volume.MrcSettings;
 import io.troupe.mrc.volume.RelaxedPartitionClient;
 import io.troupe.mrc.volume.RelaxedReadInterceptor;
-import io.troupe.mrc.volume.ReplicatedPartitionLeadership;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
@@ -28,7 +26,9 @@ import io.troupe.sharding.EntityIds;
 import io.troupe.sharding.EntityTypes;
 import io.troupe.sharding.Hosting;
 import io.troupe.sharding.group.GroupIds;
+import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.group.GroupMembershipReconciler;
+import io.troupe.sharding.group.ReplicationGroup;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import java.time.Clock;
 import java.util.List;
@@ -124,12 +124,13 @@ public final class MrcRole {
     return Objects.requireNonNull(entities.get());
   }
 
-  private Optional<PartitionRecord> record(PartitionId partition) {
+  /** Returns empty if the cached view does not list the partition yet. */
+  private Optional<Supplier<ReplicationGroup>> groupOf(PartitionId partition) {
     Optional<PartitionRecord> known = dirViewCache.view().partition(partition);
     if (known.isEmpty()) {
       entities().askForNewer();
     }
-    return known;
+    return known.map(record -> joined.follow(partition, record.isReplicated()));
   }
 
   private Behavior<VolumeCommand> metered(Behavior<VolumeCommand> volume) {
@@ -139,29 +140,23 @@ public final class MrcRole {
   }
 
   private Behavior<VolumeCommand> behaviorOf(PartitionId partition) {
-    Optional<PartitionRecord> record = record(partition);
-    if (record.isEmpty()) {
+    Optional<Supplier<ReplicationGroup>> group = groupOf(partition);
+    if (group.isEmpty()) {
       return UnknownVolumeBehaviors.volume(partition);
     }
+    GroupLeadership leadership = new GroupLeadership(group.get(), clock);
+    Behavior<VolumeCommand> volume =
+        VolumeEntity.create(
+            partition,
+            settings,
+            entities(),
+            store,
+            new FreeSpacePlacement(),
+            directories(partition),
+            leadership,
+            clock);
     return partitionLimit.admit(
-        partition,
-        record.get().isReplicated() || joined.hasLog(partition)
-            ? replicated(partition)
-            : serving(partition, Optional.empty()));
-  }
-
-  private Behavior<VolumeCommand> serving(
-      PartitionId partition, Optional<ReplicatedPartitionLeadership> group) {
-    return VolumeEntity.create(
-        partition,
-        settings,
-        entities(),
-        store,
-        new FreeSpacePlacement(),
-        directories(partition),
-        group,
-        () -> !joined.hasLog(partition),
-        clock);
+        partition, leadership.isSole() ? volume : withFollowerReads(volume, partition, leadership));
   }
 
   private DirectoryPlacement directories(PartitionId partition) {
@@ -172,21 +167,14 @@ public final class MrcRole {
         : new HashedDirectoryPlacement(partitions, spreadLevels);
   }
 
-  private Behavior<VolumeCommand> replicated(PartitionId partition) {
-    ReplicatedPartitionLeadership leadership =
-        new ReplicatedPartitionLeadership(
-            () -> joined.mastership(partition),
-            () -> joined.hasSpace(partition),
-            () -> joined.willHaveSpace(partition),
-            () -> joined.stepDown(partition),
-            () -> joined.requestHandover(partition),
-            clock);
+  private Behavior<VolumeCommand> withFollowerReads(
+      Behavior<VolumeCommand> volume, PartitionId partition, GroupLeadership leadership) {
     return RelaxedReadInterceptor.intercept(
-        serving(partition, Optional.of(leadership)),
+        volume,
         partition,
         store,
         new GroupPositionReader(store, GroupIds.of(partition))::position,
-        leadership::mayRead,
+        leadership::holdsLease,
         () -> entities().ask(partition, VolumeCommand.GetPosition::new, settings.requestTimeout()),
         maxAge ->
             new RelaxedPartitionClient(entities(), dirViewCache, maxAge, settings.requestTimeout()),
@@ -194,16 +182,8 @@ public final class MrcRole {
   }
 
   private Behavior<FileCommand> file(FileId file) {
-    Optional<PartitionRecord> record = record(file.partition());
-    if (record.isEmpty()) {
-      return UnknownVolumeBehaviors.file(file);
-    }
-    boolean replicated = record.get().isReplicated();
-    Supplier<Epoch> masterEpoch =
-        () ->
-            replicated || joined.hasLog(file.partition())
-                ? joined.mastership(file.partition()).epoch()
-                : VolumeEntity.UNREPLICATED_EPOCH;
-    return FileEntity.create(file, entities(), settings.requestTimeout(), masterEpoch);
+    return groupOf(file.partition())
+        .map(group -> FileEntity.create(file, entities(), settings.requestTimeout(), () -> group.get().mastership().epoch()))
+        .orElseGet(() -> UnknownVolumeBehaviors.file(file));
   }
 }

@@ -32,11 +32,11 @@ import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.mrc.volume.MrcSettings;
-import io.troupe.mrc.volume.ReplicatedPartitionLeadership;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.EntityTypes;
 import io.troupe.sharding.group.GroupIds;
+import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.group.ReplicationGroupSpec;
@@ -93,7 +93,6 @@ final class LateCommitTest {
   private ReplicationGroupHandle group;
 
   private volatile boolean full;
-  private volatile boolean isUnreplicated;
 
   /** The lease epoch of the unreplicated Volume. */
   private volatile long unreplicatedEpoch;
@@ -232,18 +231,6 @@ final class LateCommitTest {
   }
 
   private ActorRef<VolumeCommand> volume() {
-    return volume(
-        Optional.of(
-            new ReplicatedPartitionLeadership(
-                () -> joined.mastership(PARTITION),
-                () -> joined.hasSpace(PARTITION),
-                () -> joined.willHaveSpace(PARTITION),
-                () -> joined.stepDown(PARTITION),
-                () -> joined.requestHandover(PARTITION),
-                Clock.systemUTC())));
-  }
-
-  private ActorRef<VolumeCommand> volume(Optional<ReplicatedPartitionLeadership> leadership) {
     return node.kit()
         .spawn(
             VolumeEntity.create(
@@ -253,8 +240,7 @@ final class LateCommitTest {
                 node.store(),
                 new FreeSpacePlacement(),
                 DirectoryPlacement.WITH_PARENT,
-                leadership,
-                () -> isUnreplicated,
+                new GroupLeadership(joined.follow(PARTITION, false), Clock.systemUTC()),
                 Clock.systemUTC()));
   }
 
@@ -310,8 +296,7 @@ final class LateCommitTest {
   void aBatchFromBeforeTheLogIsNotWrittenUnderAnEpochOfTheSameNumber() throws Exception {
     awaitMastership(Epoch.NONE);
     joined.remove(PARTITION);
-    isUnreplicated = true;
-    ActorRef<VolumeCommand> sole = volume(Optional.empty());
+    ActorRef<VolumeCommand> sole = volume();
     this.<Done>ask(sole, r -> new VolumeCommand.Initialize(POLICY, r))
         .expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(Done.DONE));
     Pause late = Pause.begun();
@@ -325,7 +310,6 @@ final class LateCommitTest {
       awaitMastership(before);
     }
     assertThat(group.mastership().epoch().number()).isEqualTo(unreplicatedEpoch);
-    isUnreplicated = false;
     joined.put(PARTITION, group);
     late.over().countDown();
 

@@ -1,56 +1,102 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.id.Epoch;
-import io.troupe.actors.lease.LeaseReply;
+import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.ReplicationGroup;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 
-/** The right of this node's Volume to act for its partition. Used on the Volume's thread. */
-interface PartitionLeadership {
-  /** Requests or renews the lease. Called at the start and then periodically. */
-  void requestLease();
-
-  void onLeaseReply(LeaseReply reply);
-
-  /** Returns the epoch that fences writes based on the current records. */
-  Epoch logEpoch();
-
-  /** Returns the epoch in which to serve, or NONE if this node may not serve now. */
-  Epoch epoch();
+/**
+ * A Volume's view of its partition's {@link GroupLeadership}. Used on the Volume's thread.
+ *
+ * <p>Clients need a higher epoch after each restart. A sole member has no log to provide one, so it
+ * takes that epoch from the partition's lease, and changes nothing without that lease.
+ */
+class PartitionLeadership {
+  /** Changes stop this long before the lease expires, so that the batch in flight can finish. */
+  private static final Duration MARGIN = Duration.ofSeconds(1);
 
   /**
-   * Whether a Volume that started in this epoch may continue. Once this is false, its in-memory
-   * state may be stale, because another node may have served.
+   * A batch is one proposal with each change twice, in its event and as a record, and its last
+   * operation may set an attribute of 64 KiB.
    */
-  boolean isStillValid(Epoch startEpoch);
+  private static final long PROPOSAL_BATCH_BYTES = 24 << 10;
 
-  /** Whether the local records are current. */
-  boolean mayRead();
+  private final GroupLeadership leadership;
+  private final InstantSource clock;
+  private Mastership soleLease = Mastership.NONE;
 
-  boolean mayChange();
+  PartitionLeadership(GroupLeadership leadership, InstantSource clock) {
+    this.leadership = leadership;
+    this.clock = clock;
+  }
+
+  void onLeaseGranted(Epoch epoch, Instant until) {
+    soleLease = new Mastership(epoch, until.minus(MARGIN));
+  }
+
+  void onLeaseLost() {
+    soleLease = new Mastership(soleLease.epoch(), Instant.MIN);
+  }
+
+  /** Whether no other node can serve the partition. */
+  boolean isSole() {
+    return leadership.isSole();
+  }
+
+  /** Returns the epoch that clients see, or NONE if this node may not start serving yet. */
+  Epoch epoch() {
+    return isSole() ? soleLease.epoch() : logEpoch();
+  }
+
+  /**
+   * Returns the epoch that fences writes based on the current records. A lease epoch would not do,
+   * since it may equal the epoch of a log that is created later.
+   */
+  Epoch logEpoch() {
+    return leadership.tryBegin() ? leadership.epoch() : Epoch.NONE;
+  }
+
+  /** Once this is false, the Volume's state may be stale, because another node may have served. */
+  boolean isCurrent() {
+    return leadership.isCurrent();
+  }
+
+  boolean mayRead() {
+    return leadership.holdsLease();
+  }
+
+  boolean mayChange() {
+    return isSole() ? soleLease.isValid(clock.instant()) : mayRead();
+  }
 
   /**
    * Returns whether the partition's replicas accept changes that need space.
    *
    * @param hasLocalSpace whether this node's store does
    */
-  DiskSpaceStatus diskSpace(boolean hasLocalSpace);
-
-  /** Returns the size at which a batch accepts no more changes. */
-  long maxBatchBytes();
-
-  /**
-   * Handles a failed batch with an unknown outcome. Returns true if the Volume may continue;
-   * otherwise a new one must start in another epoch.
-   */
-  boolean survivesFailure();
-
-  /**
-   * Asks another member to take over because local records are unreadable. Returns whether one is
-   * about to do so, so that the client should retry.
-   */
-  default boolean requestHandover() {
-    return false;
+  DiskSpaceStatus diskSpace(boolean hasLocalSpace) {
+    ReplicationGroup group = leadership.group();
+    if (hasLocalSpace && group.hasSpace()) {
+      return DiskSpaceStatus.THERE;
+    }
+    return group.isHandingOverForSpace() ? DiskSpaceStatus.SOON : DiskSpaceStatus.NONE;
   }
 
-  /** Whether requests that arrive before the Volume serves are stashed instead of refused. */
-  boolean stashesEarlyRequests();
+  /** Returns the size at which a batch accepts no more changes. */
+  long maxBatchBytes() {
+    return isSole() ? Long.MAX_VALUE : PROPOSAL_BATCH_BYTES;
+  }
+
+  /** See {@link GroupLeadership#survivesFailedCommit}. */
+  boolean survivesFailure() {
+    return leadership.survivesFailedCommit();
+  }
+
+  /** See {@link ReplicationGroup#tryHandOver}. */
+  boolean requestHandover() {
+    return leadership.group().tryHandOver();
+  }
 }

@@ -20,10 +20,10 @@ import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.PlacementPolicy;
 import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
+import io.troupe.sharding.group.GroupLeadership;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -36,6 +36,8 @@ import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The Volume entity: the actor of a {@link PartitionServer}. It serves for as long as it has its
@@ -43,12 +45,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * committer.
  */
 public final class VolumeEntity {
-  /**
-   * The epoch of an unreplicated partition's writes. A log created later never uses it, and so
-   * refuses writes that were still in flight. A lease epoch would not do, since it may equal a log
-   * epoch.
-   */
-  public static final Epoch UNREPLICATED_EPOCH = new Epoch(1);
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeEntity.class);
 
   private static final Duration OUTCOME_SWEEP_INTERVAL = Duration.ofHours(6);
 
@@ -106,6 +103,7 @@ public final class VolumeEntity {
   private final boolean hasOtherPartitions;
 
   private final PartitionLeadership leadership;
+  private final PartitionLease lease;
 
   /** The epoch in which the entity began to serve. */
   private final Epoch epoch;
@@ -121,11 +119,13 @@ public final class VolumeEntity {
       PlacementPolicy policy,
       DirectoryPlacement directories,
       PartitionLeadership leadership,
+      PartitionLease lease,
       Clock clock) {
     this.context = context;
     this.partition = partition;
     this.settings = settings;
     this.leadership = leadership;
+    this.lease = lease;
     this.epoch = leadership.epoch();
     this.hasOtherPartitions = !directories.equals(DirectoryPlacement.WITH_PARENT);
     LsmMetadataRecords records = new LsmMetadataRecords(store, partition);
@@ -168,8 +168,7 @@ public final class VolumeEntity {
    *
    * @param directories chooses the partition of a new directory; {@link
    *     DirectoryPlacement#WITH_PARENT} if there is only one
-   * @param group present if the partition is replicated
-   * @param isUnreplicated otherwise, whether this node may still serve it without a log
+   * @param groupLeadership a new leadership of the partition's group
    */
   public static Behavior<VolumeCommand> create(
       PartitionId partition,
@@ -178,8 +177,7 @@ public final class VolumeEntity {
       Store store,
       PlacementPolicy policy,
       DirectoryPlacement directories,
-      Optional<ReplicatedPartitionLeadership> group,
-      BooleanSupplier isUnreplicated,
+      GroupLeadership groupLeadership,
       Clock clock) {
     return Behaviors.withStash(
         MAX_STASHED,
@@ -192,13 +190,9 @@ public final class VolumeEntity {
                           ActorRef<LeaseReply> replies =
                               context.messageAdapter(LeaseReply.class, LeaseReplied::new);
                           PartitionLeadership leadership =
-                              group.isPresent()
-                                  ? group.get()
-                                  : new UnreplicatedPartitionLeadership(
-                                      partition,
-                                      clock,
-                                      () -> acquire(partition, settings, entities, replies),
-                                      isUnreplicated);
+                              new PartitionLeadership(groupLeadership, clock);
+                          PartitionLease lease =
+                              new PartitionLease(partition, leadership, entities, settings.leaseDuration(), replies);
                           Supplier<VolumeEntity> entity =
                               () ->
                                   new VolumeEntity(
@@ -208,43 +202,60 @@ public final class VolumeEntity {
                                       entities,
                                       store,
                                       policy,
-                                      directories,
-                                      leadership,
-                                      clock);
-                          leadership.requestLease();
+                                      directories, leadership, lease, clock);
+                          lease.request();
                           timers.startTimerWithFixedDelay(
                               new Renew(), settings.leaseDuration().dividedBy(3));
                           return waiting(
                               partition,
-                              leadership,
-                              entity,
+                              leadership, lease, entity,
                               new StartupRequestStash(stash, clock),
                               timers);
                         })));
   }
 
-  private static void acquire(
+  /** Renews the lease of a sole member. A member with a log does that in its own actor. */
+  private record PartitionLease(
       PartitionId partition,
-      MrcSettings settings,
+      PartitionLeadership leadership,
       Entities entities,
+      Duration duration,
       ActorRef<LeaseReply> replies) {
-    CellId cell = CellId.ofPartition(partition);
-    entities.tellHere(cell, new LeaseCommand.Acquire(cell, settings.leaseDuration(), replies));
+    void request() {
+      if (leadership.isSole()) {
+        CellId cell = CellId.ofPartition(partition);
+        entities.tellHere(cell, new LeaseCommand.Acquire(cell, duration, replies));
+      }
+    }
+
+    void onReply(LeaseReply reply) {
+      switch (reply) {
+        case LeaseReply.Granted g -> leadership.onLeaseGranted(g.epoch(), g.until());
+        case LeaseReply.Refused r ->
+            LOG.warn("partition={} event=lease-refused reason={}", partition, r.reason());
+        case LeaseReply.Outdated o ->
+            LOG.warn("partition={} event=lease-refused newest-view={}", partition, o.newest());
+        case LeaseReply.Lost l -> leadership.onLeaseLost();
+        case LeaseReply.Wanted w -> {}
+        case LeaseReply.Closed c -> {}
+      }
+    }
   }
 
   /** Waits for leadership. Nothing starts before that, since the records may be stale. */
   private static Behavior<VolumeCommand> waiting(
       PartitionId partition,
       PartitionLeadership leadership,
+      PartitionLease lease,
       Supplier<VolumeEntity> entity,
       StartupRequestStash startupRequestStash,
       TimerScheduler<VolumeCommand> timers) {
     return Behaviors.receiveMessage(
         command -> {
           switch (command) {
-            case LeaseReplied leaseReplied -> leadership.onLeaseReply(leaseReplied.reply());
+            case LeaseReplied leaseReplied -> lease.onReply(leaseReplied.reply());
             case Renew r -> {
-              leadership.requestLease();
+              lease.request();
               startupRequestStash.dropExpired();
             }
             case Stop s -> {
@@ -252,8 +263,8 @@ public final class VolumeEntity {
             }
             case Begin b -> {}
             default -> {
-              if (!leadership.stashesEarlyRequests() && leadership.epoch().equals(Epoch.NONE)) {
-                refuse(partition, command);
+              if (!leadership.isSole() && leadership.epoch().equals(Epoch.NONE)) {
+                refuse(partition, command); // another member may be serving
               } else {
                 startupRequestStash.add(command);
               }
@@ -312,7 +323,7 @@ public final class VolumeEntity {
   }
 
   private Behavior<VolumeCommand> receive(VolumeCommand command) {
-    if (!leadership.isStillValid(epoch)) {
+    if (!leadership.isCurrent()) {
       refuse(partition, command);
       return leadershipLost();
     }
@@ -346,9 +357,9 @@ public final class VolumeEntity {
                       reaper.tell(
                           new DeletedFileReaper.Synced(result instanceof Result.Ok<Done>))));
       case ExpireOutcomes f -> replyCacheSweeper.begin();
-      case LeaseReplied l -> leadership.onLeaseReply(l.reply());
+      case LeaseReplied l -> lease.onReply(l.reply());
       case Renew r -> {
-        leadership.requestLease();
+        lease.request();
         applyDirView();
         reportSessions(
             Stream.concat(server.opens().openers().stream(), server.delegations().sessions()));

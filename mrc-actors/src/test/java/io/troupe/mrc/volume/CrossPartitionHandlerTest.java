@@ -30,7 +30,9 @@ import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.EntityIds;
 import io.troupe.sharding.EntityTypes;
+import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.ReplicationGroup;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -120,18 +122,27 @@ final class CrossPartitionHandlerTest {
                       node.store(),
                       new FreeSpacePlacement(),
                       BY_LETTER,
-                      number == 0 ? Optional.empty() : Optional.of(leadership()),
-                      () -> true,
+                      leadership(number == 0 ? ReplicationGroup.SOLE : new ElectedMember()),
                       CLOCK)));
       VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
       at(number).<Done>askOk(r -> new VolumeCommand.Initialize(policy, r));
     }
   }
 
-  private static ReplicatedPartitionLeadership leadership() {
-    Mastership mastership = new Mastership(new Epoch(3), NOW.plusSeconds(15));
-    return new ReplicatedPartitionLeadership(
-        () -> mastership, () -> hasSpace, () -> false, () -> {}, () -> false, CLOCK);
+  private static GroupLeadership leadership(ReplicationGroup group) {
+    return new GroupLeadership(() -> group, CLOCK);
+  }
+
+  private static final class ElectedMember implements ReplicationGroup {
+    @Override
+    public Mastership mastership() {
+      return new Mastership(new Epoch(3), NOW.plusSeconds(15));
+    }
+
+    @Override
+    public boolean hasSpace() {
+      return hasSpace;
+    }
   }
 
   private static LeaseReply granted(CellId cell) {

@@ -1,66 +1,23 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.id.Epoch;
-import io.troupe.actors.lease.LeaseReply;
+import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.ReplicationGroup;
+import java.time.Instant;
+import java.time.InstantSource;
 
 /** A leadership that is never lost. */
-final class PermanentLeadershipStub implements PartitionLeadership {
+final class PermanentLeadershipStub extends PartitionLeadership {
   /** Whether to pretend that another member is about to take over. */
   boolean handsOver;
 
+  PermanentLeadershipStub() {
+    super(GroupLeadership.inCurrentEpoch(ReplicationGroup.SOLE), InstantSource.fixed(Instant.EPOCH));
+    onLeaseGranted(new Epoch(1), Instant.MAX);
+  }
+
   @Override
-  public boolean requestHandover() {
+  boolean requestHandover() {
     return handsOver;
-  }
-
-  @Override
-  public void requestLease() {}
-
-  @Override
-  public void onLeaseReply(LeaseReply reply) {}
-
-  @Override
-  public Epoch epoch() {
-    return new Epoch(1);
-  }
-
-  @Override
-  public Epoch logEpoch() {
-    return VolumeEntity.UNREPLICATED_EPOCH;
-  }
-
-  @Override
-  public boolean isStillValid(Epoch begun) {
-    return true;
-  }
-
-  @Override
-  public boolean mayRead() {
-    return true;
-  }
-
-  @Override
-  public boolean mayChange() {
-    return true;
-  }
-
-  @Override
-  public DiskSpaceStatus diskSpace(boolean here) {
-    return DiskSpaceStatus.THERE;
-  }
-
-  @Override
-  public long maxBatchBytes() {
-    return Long.MAX_VALUE;
-  }
-
-  @Override
-  public boolean survivesFailure() {
-    return true;
-  }
-
-  @Override
-  public boolean stashesEarlyRequests() {
-    return true;
   }
 }

@@ -22,13 +22,14 @@ import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FreeSpacePlacement;
+import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.ReplicationGroup;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
-import java.util.Optional;
 import java.util.UUID;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -73,8 +74,7 @@ final class StartupRequestStashTest {
                       node.store(),
                       new FreeSpacePlacement(),
                       DirectoryPlacement.WITH_PARENT,
-                      Optional.empty(),
-                      () -> true,
+                      GroupLeadership.inCurrentEpoch(ReplicationGroup.SOLE),
                       clock));
       TestProbe<Result<Attributes>> late = node.probe();
       volume.tell(makeDirectory("late", late.ref()));

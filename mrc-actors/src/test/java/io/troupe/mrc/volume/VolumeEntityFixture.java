@@ -25,11 +25,12 @@ import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FreeSpacePlacement;
+import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -98,8 +99,7 @@ final class VolumeEntityFixture implements AutoCloseable {
                 node.store(),
                 new FreeSpacePlacement(),
                 DirectoryPlacement.WITH_PARENT,
-                Optional.empty(),
-                () -> true,
+                GroupLeadership.inCurrentEpoch(ReplicationGroup.SOLE),
                 Clock.fixed(now, ZoneOffset.UTC)));
   }
 

@@ -17,7 +17,7 @@ public final class GroupCommitRoute implements CommitRoute {
    * Creates a route. Each write needs a new one, created before the reads on which the write is
    * based.
    */
-  public GroupCommitRoute(ReplicationGroupHandle group) {
+  GroupCommitRoute(ReplicationGroupHandle group) {
     this.group = group;
     this.defaultEpoch = group.mastership().epoch();
   }
