@@ -4,7 +4,6 @@ import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
-import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
@@ -26,6 +25,7 @@ import io.troupe.osd.replica.MigrationClient;
 import io.troupe.osd.replica.ObjectBatchTask;
 import io.troupe.osd.replica.ObjectIoTask;
 import io.troupe.osd.replica.ReplicaEntity;
+import io.troupe.osd.replica.ServedObjectStore;
 import io.troupe.osd.set.ReadLoadBalancer;
 import io.troupe.osd.set.RecoveryThrottle;
 import io.troupe.osd.set.ReplicaSetHost;
@@ -89,7 +89,7 @@ public final class OsdRole implements AutoCloseable {
   private final MigrationClient migrationClient;
   private final DamagedFileReporter damaged = new DamagedFileReporter();
   private final ReadLoadBalancer sharing;
-  private final long openedAt = System.nanoTime();
+  private final ServedObjectStore ownStore;
   private final LongAdder clientRequests = new LongAdder();
   private final Optional<ClientIoMeter> meter;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -117,6 +117,7 @@ public final class OsdRole implements AutoCloseable {
     this.settings = settings;
     this.journal = journal;
     this.store = store;
+    this.ownStore = ServedObjectStore.sole(store::open, settings);
     this.disk = disk;
     this.scrubber = new Scrubber(settings.scrubInterval(), Clock.systemUTC(), damaged::onDamaged);
     this.migrationClient = new MigrationClient(settings.healBytesPerSecond());
@@ -206,22 +207,29 @@ public final class OsdRole implements AutoCloseable {
   private Behavior<ReplicaCommand> replica(
       EntityIds.ReplicaId id, Consumer<ActorRef<ReplicaCommand>> end) {
     ReplicaSetHost all = sets;
-    if (ReplicaSetHost.isSegment(id.file())) {
-      return all == null ? ReplicaSetHost.unavailable(end) : all.segment(id.file(), disk);
+    boolean isSegment = ReplicaSetHost.isSegment(id.file());
+    if (!isSegment && !id.osd().isSet()) {
+      return file(ownStore, id, end);
     }
-    if (id.osd().isSet()) {
-      return all == null
-          ? ReplicaSetHost.unavailable(end)
-          : all.replica(id.osd().set(), id.file(), disk, end);
+    if (all == null) {
+      return ReplicaEntity.refusing(Errno.EREMCHG, "the OSD has just been started", end);
     }
-    return ReplicaEntity.create(
-        () -> store.open(id.file()),
-        settings,
-        disk,
-        ReplicaEntity.ServingState.ALWAYS,
-        end,
-        Optional.of(
-            new ReplicaEntity.MigrationContext(id.osd(), id.file(), migrationClient, openedAt)));
+    if (isSegment) {
+      return all.segment(id.file(), disk);
+    }
+    int set = id.osd().set();
+    return all.servedStore(set)
+        .map(served -> file(served, id, end))
+        .orElseGet(
+            () -> ReplicaEntity.refusing(Errno.EREMCHG, "set " + set + " is not served here", end));
+  }
+
+  private Behavior<ReplicaCommand> file(
+      ServedObjectStore served, EntityIds.ReplicaId id, Consumer<ActorRef<ReplicaCommand>> end) {
+    ReplicaEntity.MigrationContext migration =
+        new ReplicaEntity.MigrationContext(
+            id.osd(), id.file(), migrationClient, served.servedSince());
+    return ReplicaEntity.create(served, id.file(), disk, end, Optional.of(migration));
   }
 
   /** Starts this node's participation in its replica sets. */
@@ -242,7 +250,6 @@ public final class OsdRole implements AutoCloseable {
             dirViewCache,
             entities,
             client,
-            migrationClient,
             settings,
             system.dispatchers().lookup(DispatcherSelector.blocking()),
             scrubber,
@@ -273,15 +280,6 @@ public final class OsdRole implements AutoCloseable {
         settings.healSharePercent(),
         () -> clientRequests.sum() + records.stats().walBytes() / WAL_BYTES_PER_REQUEST,
         System.nanoTime());
-  }
-
-  /** Starts to accept object requests and to dispatch them to the Replica entities. */
-  public StreamEndpoint serve(Entities entities, StreamSettings streams, String host) {
-    return serve(
-        entities,
-        streams,
-        host,
-        (signer, number) -> CompletableFuture.completedFuture(Result.failed(Errno.ENOENT)));
   }
 
   /**

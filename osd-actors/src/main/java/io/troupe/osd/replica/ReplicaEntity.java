@@ -13,13 +13,13 @@ import io.troupe.actors.stream.Referral;
 import io.troupe.actors.stream.TransferResult;
 import io.troupe.actors.time.TickClock;
 import io.troupe.lsm.StoreException;
-import io.troupe.osd.OsdSettings;
 import io.troupe.osd.move.MigrationRequest;
 import io.troupe.osd.move.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.sharding.group.GroupLeadership;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -102,45 +102,11 @@ public final class ReplicaEntity {
     }
   }
 
-  /** Tells whether this node is entitled to serve the data. */
-  public interface ServingState {
-    /** The state of unreplicated data on this node's own disk. */
-    ServingState ALWAYS =
-        new ServingState() {
-          @Override
-          public boolean serves() {
-            return true;
-          }
-
-          @Override
-          public boolean hasEnded() {
-            return false;
-          }
-        };
-
-    /** Whether this node may answer now. */
-    boolean serves();
-
-    /** Whether this node's in-memory state is obsolete. */
-    boolean hasEnded();
-
-    /** Returns a redirect to another replica, or empty if the range must be read locally. */
-    default Optional<ReadRedirect> redirect(ObjectReadPlan range, Referral reader) {
-      return Optional.empty();
-    }
-  }
-
-  /** Reads a file's state. */
-  public interface FileOpener {
-    /** May wait for the disk. */
-    FileDataHandle open() throws ObjectStoreException;
-  }
-
   private final ActorContext<ReplicaCommand> context;
   private final ReplicaCore core;
   private final FileDataHandle objects;
   private final Executor disk;
-  private final ServingState servingState;
+  private final GroupLeadership leadership;
   private final Consumer<ActorRef<ReplicaCommand>> passivate;
   private final Optional<MigrationContext> migrationContext;
   private boolean stopping;
@@ -150,57 +116,45 @@ public final class ReplicaEntity {
       ReplicaCore core,
       FileDataHandle objects,
       Executor disk,
-      ServingState servingState,
+      GroupLeadership leadership,
       Consumer<ActorRef<ReplicaCommand>> passivate,
       Optional<MigrationContext> migrationContext) {
     this.context = context;
     this.core = core;
     this.objects = objects;
     this.disk = disk;
-    this.servingState = servingState;
+    this.leadership = leadership;
     this.passivate = passivate;
     this.migrationContext = migrationContext;
-  }
-
-  /** Creates the entity of a file that cannot migrate. */
-  public static Behavior<ReplicaCommand> create(
-      FileOpener open,
-      OsdSettings settings,
-      Executor disk,
-      ServingState servingState,
-      Consumer<ActorRef<ReplicaCommand>> passivate) {
-    return create(open, settings, disk, servingState, passivate, Optional.empty());
   }
 
   /**
    * Creates the entity of one file on this OSD.
    *
    * @param disk threads for reads
-   * @param servingState whether this node may answer
    * @param passivate passivates an entity whose state is unreliable: sends it {@link Stop}, and
    *     routes later messages to its successor
+   * @param migrationContext empty if the file cannot migrate
    */
   public static Behavior<ReplicaCommand> create(
-      FileOpener open,
-      OsdSettings settings,
+      ServedObjectStore store,
+      FileId file,
       Executor disk,
-      ServingState servingState,
       Consumer<ActorRef<ReplicaCommand>> passivate,
       Optional<MigrationContext> migrationContext) {
     return Behaviors.setup(
         context -> {
           FileDataHandle objects;
           try {
-            objects = open.open();
+            objects = store.files().open(file);
           } catch (ObjectStoreException e) {
             LOG.debug("replica={} event=open-failed", name(context), e);
-            passivate.accept(context.getSelf());
-            return unreadable(e);
+            return refusing(e.errno(), e.detail(), passivate);
           }
           return Behaviors.withTimers(
               timers -> {
                 ActorEffects effects =
-                    new ActorEffects(context, timers, disk, servingState, passivate);
+                    new ActorEffects(context, timers, disk, store.leadership(), store.redirector(), passivate);
                 MigrationTransport migrationTransport =
                     migrationContext
                         .map(p -> p.opened(objects, System.nanoTime()))
@@ -209,10 +163,10 @@ public final class ReplicaEntity {
                         .orElse(MigrationTransport.NONE);
                 ReplicaCore core =
                     new ReplicaCore(
-                        objects, settings, effects, migrationTransport, MigrationSafetyRules.ALL);
+                        objects, store.settings(), effects, migrationTransport, MigrationSafetyRules.ALL);
                 ReplicaEntity entity =
                     new ReplicaEntity(
-                        context, core, objects, disk, servingState, passivate, migrationContext);
+                        context, core, objects, disk, store.leadership(), passivate, migrationContext);
                 core.begin();
                 return Behaviors.receive(ReplicaCommand.class)
                     .onSignal(PostStop.class, s -> entity.stopped())
@@ -222,18 +176,21 @@ public final class ReplicaEntity {
         });
   }
 
-  /** Refuses all requests because the file could not be opened. The next entity tries again. */
-  private static Behavior<ReplicaCommand> unreadable(ObjectStoreException why) {
-    return Behaviors.receive(ReplicaCommand.class)
-        .onAnyMessage(
-            command -> {
-              if (command instanceof Stop) {
-                return Behaviors.stopped();
-              }
-              refuse(command, why.errno(), why.detail());
-              return Behaviors.same();
-            })
-        .build();
+  /** Creates an entity that refuses all requests and passivates, so that the next tries again. */
+  public static Behavior<ReplicaCommand> refusing(
+      Errno why, String detail, Consumer<ActorRef<ReplicaCommand>> passivate) {
+    return Behaviors.setup(
+        context -> {
+          passivate.accept(context.getSelf());
+          return Behaviors.receiveMessage(
+              command -> {
+                if (command instanceof Stop) {
+                  return Behaviors.stopped();
+                }
+                refuse(command, why, detail);
+                return Behaviors.same();
+              });
+        });
   }
 
   private static String name(ActorContext<ReplicaCommand> context) {
@@ -245,9 +202,9 @@ public final class ReplicaEntity {
         command instanceof ObjectIoTask
             || command instanceof ObjectBatchTask
             || !(command instanceof ReplicaCommand.Local);
-    if (isRequest && !servingState.serves()) {
+    if (isRequest && !leadership.serves()) {
       refuse(command, Errno.EREMCHG, NOT_MASTER_MESSAGE);
-      if (servingState.hasEnded()) {
+      if (leadership.hasEnded()) {
         passivate.accept(context.getSelf());
       }
       return Behaviors.same();
@@ -256,7 +213,7 @@ public final class ReplicaEntity {
       case ObjectIoTask t -> core.submit(new ReplicaRequest.ObjectIo(t));
       case ObjectBatchTask b ->
           disk.execute(
-              new SmallFileBatchExecutor(objects, b, servingState::serves, this::onDisk)::run);
+              new SmallFileBatchExecutor(objects, b, leadership::serves, this::onDisk)::run);
       case ReplicaCommand.Sync s ->
           core.submit(new ReplicaRequest.Sync(s.soon(), s.replyTo()::tell));
       case ReplicaCommand.Truncate t ->
@@ -382,17 +339,18 @@ public final class ReplicaEntity {
       ActorContext<ReplicaCommand> context,
       TimerScheduler<ReplicaCommand> timers,
       Executor disk,
-      ServingState servingState,
+      GroupLeadership leadership,
+      ServedObjectStore.ReadRedirector redirector,
       Consumer<ActorRef<ReplicaCommand>> passivate)
       implements ReplicaCore.ReplicaEffects {
     @Override
     public boolean tryRedirect(ObjectReadPlan range, Referral reader, ObjectResponder answer) {
-      Optional<ReadRedirect> redirectTarget = servingState.redirect(range, reader);
+      Optional<ReadRedirect> redirectTarget = redirector.redirect(range, reader);
       if (redirectTarget.isEmpty()) {
         return false;
       }
       if (answer.begin()) {
-        if (servingState.serves()) { // the redirected read takes effect at this check
+        if (leadership.serves()) { // the redirected read takes effect at this check
           answer.failed(Errno.EREMOTE, redirectTarget.get().encode());
         } else {
           answer.failed(Errno.EREMCHG, NOT_MASTER_MESSAGE);
@@ -413,7 +371,7 @@ public final class ReplicaEntity {
               MemorySegment scratch =
                   ThreadLocalReadBuffer.ofThisThread().asSlice(0, range.scratchBytes());
               MemorySegment bytes = range.read(scratch);
-              if (servingState.serves()) {
+              if (leadership.serves()) {
                 TransferResult with = range.replyMetadata();
                 answer.read(bytes, with.incarnation(), (int) with.end(), with.sequence());
               } else {

@@ -3,7 +3,6 @@ package io.troupe.osd.set;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.Protocol;
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
@@ -21,11 +20,9 @@ import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.osd.OsdSettings;
 import io.troupe.osd.persistence.ReplicaPersistence;
-import io.troupe.osd.replica.MigrationClient;
-import io.troupe.osd.replica.ReplicaEntity;
+import io.troupe.osd.replica.ServedObjectStore;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStore;
-import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.Scrubber;
 import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
@@ -48,11 +45,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,7 +82,6 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   private final DirViewCache dirViewCache;
   private final Entities entities;
   private final ObjectStreamClient streams;
-  private final MigrationClient migrationClient;
   private final OsdSettings settings;
 
   /** Runs tasks that may wait for disks or other members. */
@@ -135,7 +128,6 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
       DirViewCache dirViewCache,
       Entities entities,
       ObjectStreamClient streams,
-      MigrationClient migrationClient,
       OsdSettings settings,
       Executor blocking,
       Scrubber scrubber,
@@ -147,7 +139,6 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     this.dirViewCache = dirViewCache;
     this.entities = entities;
     this.streams = streams;
-    this.migrationClient = migrationClient;
     this.settings = settings.withMaxDirtyObjects(MAX_DIRTY_OBJECTS);
     this.blocking = blocking;
     this.scrubber = scrubber;
@@ -194,99 +185,35 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     }
   }
 
-  /** Creates an entity that refuses all requests, for use before the node has joined its sets. */
-  public static Behavior<ReplicaCommand> unavailable(Consumer<ActorRef<ReplicaCommand>> end) {
-    return Behaviors.setup(
-        context -> {
-          end.accept(context.getSelf());
-          return Behaviors.receiveMessage(
-              command -> {
-                if (command instanceof ReplicaEntity.Stop) {
-                  return Behaviors.stopped();
-                }
-                ReplicaEntity.refuse(command, Errno.EREMCHG, "the OSD has just been started");
-                return Behaviors.same();
-              });
-        });
-  }
-
-  /**
-   * Creates the entity of a file in a set. It refuses requests unless this node is the set's
-   * master.
-   */
-  public Behavior<ReplicaCommand> replica(
-      int set, FileId file, Executor disk, Consumer<ActorRef<ReplicaCommand>> end) {
-    Optional<ReplicaSetMaster> serving = serving(set);
-    return ReplicaEntity.create(
-        () ->
-            serving
-                .orElseThrow(
-                    () ->
-                        new ObjectStoreException(
-                            Errno.EREMCHG, "set " + set + " is not served here"))
-                .open(file),
-        settings,
-        disk,
-        serving.<ReplicaEntity.ServingState>map(MasterServingState::new).orElse(NOT_SERVING),
-        end,
-        serving.map(
-            s ->
-                new ReplicaEntity.MigrationContext(
-                    OsdId.ofSet(set), file, migrationClient, s.servedSince())));
-  }
-
-  /** Whether this node may answer for a set now. */
-  public boolean serves(int set) {
-    return serving(set).isPresent();
+  /** Returns the set's object store if this node may answer for the set now. */
+  public Optional<ServedObjectStore> servedStore(int set) {
+    return serving(set)
+        .map(
+            master ->
+                new ServedObjectStore(
+                    master::open,
+                    settings,
+                    master.leadership(),
+                    (range, reader) -> redirect(master, range, reader),
+                    master.servedSince()));
   }
 
   private Optional<ReplicaSetMaster> serving(int set) {
     return Optional.ofNullable(served.get(set)).filter(s -> s.leadership().serves());
   }
 
-  private static final ReplicaEntity.ServingState NOT_SERVING =
-      new ReplicaEntity.ServingState() {
-        @Override
-        public boolean serves() {
-          return false;
-        }
-
-        @Override
-        public boolean hasEnded() {
-          return true;
-        }
-      };
-
-  private final class MasterServingState implements ReplicaEntity.ServingState {
-    private final ReplicaSetMaster set;
-
-    MasterServingState(ReplicaSetMaster set) {
-      this.set = set;
+  private Optional<ReadRedirect> redirect(
+      ReplicaSetMaster master, ObjectReadPlan range, Referral reader) {
+    if (reader.step() == Referral.Step.ASKS) {
+      return master.redirect(range, reader, sharing);
     }
-
-    @Override
-    public boolean serves() {
-      return set.leadership().serves();
+    if (reader.about() != 0) {
+      sharing.redirectFailed(reader.about(), System.nanoTime());
     }
-
-    @Override
-    public boolean hasEnded() {
-      return set.leadership().hasEnded();
+    if (reader.step() == Referral.Step.DOUBTS) {
+      master.verifyReplicas(range, blocking);
     }
-
-    @Override
-    public Optional<ReadRedirect> redirect(ObjectReadPlan range, Referral reader) {
-      if (reader.step() == Referral.Step.ASKS) {
-        return set.redirect(range, reader, sharing);
-      }
-      if (reader.about() != 0) {
-        sharing.redirectFailed(reader.about(), System.nanoTime());
-      }
-      if (reader.step() == Referral.Step.DOUBTS) {
-        set.verifyReplicas(range, blocking);
-      }
-      return Optional.empty();
-    }
+    return Optional.empty();
   }
 
   // ---- membership

@@ -12,6 +12,7 @@ import io.troupe.lsm.StoreException;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.osd.persistence.ReplicaPersistence;
 import io.troupe.osd.replica.ReplicaEntity;
+import io.troupe.osd.replica.ServedObjectStore;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.IndexRecordStore;
 import io.troupe.osd.store.ObjectReadPlan;
@@ -19,6 +20,7 @@ import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.Scrubber;
 import io.troupe.osd.store.WriteSequencer;
+import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,6 +47,9 @@ final class ReplicaSetMaster {
   private static final Duration PAUSE = Duration.ofMillis(50);
   private static final Duration STEP = Duration.ofSeconds(1);
 
+  /** A mastership lapses at each membership change. It resumes within this time, if at all. */
+  static final Duration RENEWAL_TIMEOUT = Duration.ofSeconds(8);
+
   /** If this node is elected again after it stepped down, it serves at least this long. */
   private static final Duration STEP_DOWN_INTERVAL = Duration.ofSeconds(10);
 
@@ -67,7 +72,7 @@ final class ReplicaSetMaster {
   private static final String MASTER_NOTE = "server";
 
   private final int set;
-  private final ReplicaSetLeadership leadership;
+  private final GroupLeadership leadership;
   private final ReplicatedMetadataFiles notes;
   private final byte[] masterToken;
   private final ObjectStore store;
@@ -123,7 +128,7 @@ final class ReplicaSetMaster {
     this.group = group;
     this.onDeposed = onDeposed;
     this.entities = entities;
-    this.leadership = new ReplicaSetLeadership("set " + set, group);
+    this.leadership = GroupLeadership.inCurrentEpoch(group);
     this.masterToken =
         ByteBuffer.allocate(Long.BYTES).putLong(0, new SecureRandom().nextLong()).array();
     IndexRecordStore all =
@@ -156,7 +161,7 @@ final class ReplicaSetMaster {
       lapsedAt = 0;
     } else if (lapsedAt == 0) {
       lapsedAt = System.nanoTime();
-    } else if (System.nanoTime() - lapsedAt > ReplicaSetLeadership.RENEWAL_TIMEOUT.toNanos()) {
+    } else if (System.nanoTime() - lapsedAt > RENEWAL_TIMEOUT.toNanos()) {
       leadership.end(); // waiting requests must retry at the new master
     }
     return closing.getCount() > 0 && !leadership.hasEnded();
@@ -172,7 +177,7 @@ final class ReplicaSetMaster {
     store.stageSyncsWhen(isFormatKnown);
   }
 
-  ReplicaSetLeadership leadership() {
+  GroupLeadership leadership() {
     return leadership;
   }
 
@@ -198,7 +203,7 @@ final class ReplicaSetMaster {
     return store.open(file);
   }
 
-  /** See {@link ReplicaEntity.ServingState#redirect}. */
+  /** See {@link ServedObjectStore.ReadRedirector}. */
   Optional<ReadRedirect> redirect(ObjectReadPlan range, Referral reader, ReadLoadBalancer sharing) {
     Optional<List<ReadRedirect.BlockRun>> runs = range.segmentRuns();
     if (runs.isEmpty()) {
@@ -329,7 +334,7 @@ final class ReplicaSetMaster {
   private void awaitEpoch() throws InterruptedException {
     long end = System.nanoTime() + EPOCH_TIMEOUT.toNanos();
     while (!leadership.serves() && !leadership.hasEnded() && System.nanoTime() - end < 0) {
-      if (leadership.currentMasterEpoch().filter(e -> !resume(e)).isPresent()) {
+      if (leadership.leasedEpoch().filter(e -> !resume(e)).isPresent()) {
         return;
       }
       Thread.sleep(PAUSE);

@@ -12,10 +12,13 @@ import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.GroupSettings;
 import io.troupe.osd.store.IndexRecordStore;
+import io.troupe.osd.store.NotReplicaSetMasterException;
+import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -45,14 +48,14 @@ final class ReplicatedRecordStore implements IndexRecordStore, RetryingLogPropos
   private final int set;
   private final Store store;
   private final ReplicationGroupHandle group;
-  private final ReplicaSetLeadership tenure;
+  private final GroupLeadership leadership;
 
   ReplicatedRecordStore(
-      int set, Store store, ReplicationGroupHandle group, ReplicaSetLeadership tenure) {
+      int set, Store store, ReplicationGroupHandle group, GroupLeadership leadership) {
     this.set = set;
     this.store = store;
     this.group = group;
-    this.tenure = tenure;
+    this.leadership = leadership;
   }
 
   /** Returns the key ranges that belong to a set. */
@@ -99,8 +102,8 @@ final class ReplicatedRecordStore implements IndexRecordStore, RetryingLogPropos
   @Override
   public CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
     return new RetryingLogProposal(
-            this, batch, System.nanoTime() + ReplicaSetLeadership.RENEWAL_TIMEOUT.toNanos())
-        .submit(tenure.epoch());
+            this, batch, System.nanoTime() + ReplicaSetMaster.RENEWAL_TIMEOUT.toNanos())
+        .submit(leadership.epoch());
   }
 
   @Override
@@ -110,11 +113,12 @@ final class ReplicatedRecordStore implements IndexRecordStore, RetryingLogPropos
 
   @Override
   public CompletionStage<Epoch> retryEpoch(Epoch used) {
-    return tenure.retryEpoch(used, PAUSE);
+    return leadership.retryEpoch(used, PAUSE)
+.exceptionallyCompose(ended -> CompletableFuture.failedFuture(new NotReplicaSetMasterException("set " + set)));
   }
 
   @Override
   public boolean isDeposed() {
-    return tenure.hasEnded();
+    return leadership.hasEnded();
   }
 }

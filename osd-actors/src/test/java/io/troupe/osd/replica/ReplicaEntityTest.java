@@ -8,6 +8,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.BootId;
+import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
@@ -19,14 +20,16 @@ import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.Referral;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.OsdSettings;
-import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
+import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.Mastership;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -68,11 +71,7 @@ final class ReplicaEntityTest {
   private ActorRef<ReplicaCommand> start(Executor disk) {
     return kit.spawn(
         ReplicaEntity.create(
-            () -> store.open(FILE),
-            SETTINGS,
-            disk,
-            ReplicaEntity.ServingState.ALWAYS,
-            self -> self.tell(new ReplicaEntity.Stop())));
+            ServedObjectStore.sole(store::open, SETTINGS), FILE, disk, self -> self.tell(new ReplicaEntity.Stop()), Optional.empty()));
   }
 
   @Test
@@ -82,11 +81,7 @@ final class ReplicaEntityTest {
     ActorRef<ReplicaCommand> leaving =
         kit.spawn(
             ReplicaEntity.create(
-                () -> store.open(other),
-                SETTINGS,
-                Runnable::run,
-                ReplicaEntity.ServingState.ALWAYS,
-                shard.ref()::tell));
+                ServedObjectStore.sole(store::open, SETTINGS), other, Runnable::run, shard.ref()::tell, Optional.empty()));
 
     leaving.tell(new ReplicaEntity.Passivate());
     leaving.tell(new ReplicaCommand.Delete(done.ref()));
@@ -197,33 +192,21 @@ final class ReplicaEntityTest {
     write(0, 0, 0, 1, 1).ok();
     AtomicBoolean serves = new AtomicBoolean(true);
     AtomicBoolean isDeposed = new AtomicBoolean();
+    Mastership elected = new Mastership(new Epoch(2), Instant.MAX);
+    ServedObjectStore served =
+        new ServedObjectStore(
+            store::open,
+            SETTINGS,
+            GroupLeadership.inCurrentEpoch(() -> serves.get() ? elected : Mastership.NONE),
+            (range, reader) -> {
+              serves.set(!isDeposed.get());
+              return Optional.of(
+                  new ReadRedirect(
+                      new NodeId(new UUID(0, 1)), 0, range.replyMetadata(), List.of()));
+            },
+            0);
     kit.stop(replica);
-    replica =
-        kit.spawn(
-            ReplicaEntity.create(
-                () -> store.open(FILE),
-                SETTINGS,
-                Runnable::run,
-                new ReplicaEntity.ServingState() {
-                  @Override
-                  public boolean serves() {
-                    return serves.get();
-                  }
-
-                  @Override
-                  public boolean hasEnded() {
-                    return false;
-                  }
-
-                  @Override
-                  public Optional<ReadRedirect> redirect(ObjectReadPlan range, Referral reader) {
-                    serves.set(!isDeposed.get());
-                    return Optional.of(
-                        new ReadRedirect(
-                            new NodeId(new UUID(0, 1)), 0, range.replyMetadata(), List.of()));
-                  }
-                },
-                self -> self.tell(new ReplicaEntity.Stop())));
+    replica = kit.spawn(ReplicaEntity.create(served, FILE, Runnable::run, self -> self.tell(new ReplicaEntity.Stop()), Optional.empty()));
 
     assertThat(readAllowingRedirect().failed()).isEqualTo(Errno.EREMOTE);
     isDeposed.set(true);
@@ -421,11 +404,7 @@ final class ReplicaEntityTest {
     replica =
         kit.spawn(
             ReplicaEntity.create(
-                () -> inlining.open(FILE),
-                SETTINGS,
-                Runnable::run,
-                ReplicaEntity.ServingState.ALWAYS,
-                self -> {}));
+                ServedObjectStore.sole(inlining::open, SETTINGS), FILE, Runnable::run, self -> {}, Optional.empty()));
     MemorySegment block = MemorySegment.ofArray(new byte[4096]).fill((byte) 7);
     for (int o = 0; o < 7; o++) {
       send(ObjectRequest.Kind.WRITE, o, 0, 4096, 0, block).ok();
