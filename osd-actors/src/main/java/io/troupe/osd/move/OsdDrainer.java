@@ -5,14 +5,13 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.time.Backoff;
 import io.troupe.actors.volume.FilesFound;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,8 +26,7 @@ public final class OsdDrainer {
   /** Even a small file needs several sequential commits. */
   private static final int MAX_CONCURRENT_FILES = 16;
 
-  private static final long MIN_POLL_MILLIS = 20;
-  private static final long MAX_POLL_MILLIS = 500;
+  private static final Backoff POLL_BACKOFF = Backoff.ofMillis(20, 500);
 
   /** Outlasts an MRC failover; a delay of a few seconds is harmless. */
   private static final int MAX_REFUSALS = 20;
@@ -65,6 +63,16 @@ public final class OsdDrainer {
     String describe(FileId file) throws InterruptedException;
   }
 
+  private enum State {
+    /** No round is running. */
+    IDLE,
+    RUNNING,
+    /** A cancelled round is ending. It may have skipped files, so its outcome does not count. */
+    CANCELLING,
+    /** The node is stopping. This state is final. */
+    STOPPED
+  }
+
   /**
    * The outcome of the last round.
    *
@@ -72,8 +80,8 @@ public final class OsdDrainer {
    * @param blockedReason why the remaining files cannot be migrated; empty while the drain makes
    *     progress
    */
-  private record DrainState(boolean isDone, Optional<String> blockedReason) {
-    static final DrainState INITIAL = new DrainState(false, Optional.empty());
+  private record Outcome(boolean isDone, Optional<String> blockedReason) {
+    static final Outcome INITIAL = new Outcome(false, Optional.empty());
   }
 
   /** The counters and the first failure of one round. */
@@ -107,24 +115,22 @@ public final class OsdDrainer {
     }
 
     /** Returns the outcome. Call it after all migrations of the round have ended. */
-    synchronized DrainState state(MrcClient mrcClient) throws InterruptedException {
+    synchronized Outcome outcome(MrcClient mrcClient) throws InterruptedException {
       if (moved > 0 || cause.isEmpty()) {
-        return new DrainState(found == 0, Optional.empty());
+        return new Outcome(found == 0, Optional.empty());
       }
       String file = blocked.isPresent() ? mrcClient.describe(blocked.get()) + ": " : "";
-      return new DrainState(false, Optional.of(file + cause.get()));
+      return new Outcome(false, Optional.of(file + cause.get()));
     }
   }
 
   private final MrcClient mrcClient;
   private final int maxIdlePolls;
-  private final AtomicBoolean isRoundRunning = new AtomicBoolean();
-  private volatile boolean isEnabled;
-  private boolean isStopped;
-  private volatile DrainState state = DrainState.INITIAL;
+  private State state = State.IDLE;
+  private Outcome outcome = Outcome.INITIAL;
 
   /** Consecutive checks that found data although no file is placed here. */
-  private volatile int orphanChecks;
+  private int orphanChecks;
 
   public OsdDrainer(MrcClient mrcClient) {
     this(mrcClient, MAX_IDLE_POLLS);
@@ -136,15 +142,15 @@ public final class OsdDrainer {
   }
 
   /** Whether no file is placed on this OSD any more. */
-  public boolean isDone() {
-    return state.isDone();
+  public synchronized boolean isDone() {
+    return outcome.isDone();
   }
 
   /** Returns why the drain is blocked, or empty if it is progressing or finished. */
-  public Optional<String> blockedReason() {
-    return state.isDone() && orphanChecks > MAX_ORPHAN_CHECKS
+  public synchronized Optional<String> blockedReason() {
+    return outcome.isDone() && orphanChecks > MAX_ORPHAN_CHECKS
         ? Optional.of("no volume references the remaining data")
-        : state.blockedReason();
+        : outcome.blockedReason();
   }
 
   /**
@@ -153,59 +159,76 @@ public final class OsdDrainer {
    * @param hasContent the OSD still has data, possibly of files that are being deleted
    */
   public synchronized void begin(boolean hasContent) {
-    if (isStopped) {
+    if (state == State.STOPPED) {
       return;
     }
-    isEnabled = true;
-    orphanChecks = state.isDone() && hasContent ? orphanChecks + 1 : 0;
+    orphanChecks = outcome.isDone() && hasContent ? orphanChecks + 1 : 0;
     // An MRC may have placed a file here before it learned of the drain. Recheck with backoff.
-    boolean isDue = !state.isDone() || Integer.bitCount(orphanChecks) == 1;
-    if (isDue && isRoundRunning.compareAndSet(false, true)) {
+    boolean isDue = !outcome.isDone() || Integer.bitCount(orphanChecks) == 1;
+    if (isDue && state == State.IDLE) {
+      state = State.RUNNING;
       Thread ignored = Thread.ofVirtual().name("osd-empties").start(this::round);
     }
   }
 
-  /** Starts no further migrations and resets the state. Running migrations continue. */
+  /** Starts no further migrations and resets the outcome. Running migrations continue. */
   public synchronized void cancel() {
-    isEnabled = false;
-    state = DrainState.INITIAL;
+    if (state == State.RUNNING) {
+      state = State.CANCELLING;
+    }
+    outcome = Outcome.INITIAL;
   }
 
   /**
-   * Starts no further migrations, because the node is stopping. The state is kept: heartbeats still
+   * Starts no further migrations, because the node is stopping. The outcome is kept: heartbeats still
    * report it, and the last one records permanently whether the OSD was empty.
    */
   public synchronized void stop() {
-    isStopped = true;
-    isEnabled = false;
+    state = State.STOPPED;
+  }
+
+  private synchronized boolean isRunning() {
+    return state == State.RUNNING;
   }
 
   private void round() {
-    Optional<String> unavailableReason = mrcClient.unavailableReason();
-    if (unavailableReason.isPresent()) {
-      finish(new DrainState(false, unavailableReason));
-      isRoundRunning.set(false);
-      return;
-    }
-    DrainRound round = new DrainRound();
-    Semaphore free = new Semaphore(MAX_CONCURRENT_FILES);
     try {
-      for (PartitionId partition : mrcClient.partitions()) {
-        move(partition, round, free);
-      }
-      free.acquire(MAX_CONCURRENT_FILES);
-      finish(round.state(mrcClient));
+      Optional<String> unavailable = mrcClient.unavailableReason();
+      publish(unavailable.isPresent() ? new Outcome(false, unavailable) : moveAll());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      isRoundRunning.set(false);
+      endRound();
     }
   }
 
+  private Outcome moveAll() throws InterruptedException {
+    DrainRound round = new DrainRound();
+    Semaphore free = new Semaphore(MAX_CONCURRENT_FILES);
+    for (PartitionId partition : mrcClient.partitions()) {
+      move(partition, round, free);
+    }
+    free.acquire(MAX_CONCURRENT_FILES);
+    return round.outcome(mrcClient);
+  }
+
   /** Ignores a round that was cut short, because it has not seen all files. */
-  private synchronized void finish(DrainState outcome) {
-    if (isEnabled) {
-      state = outcome;
+  private synchronized void publish(Outcome ofRound) {
+    if (state == State.RUNNING) {
+      outcome = ofRound;
+    }
+  }
+
+  private synchronized void endRound() {
+    if (state != State.STOPPED) {
+      state = State.IDLE;
+    }
+  }
+
+  /** Takes effect at once, because the node may stop before the round ends. */
+  private synchronized void markUnfinished() {
+    if (outcome.isDone()) {
+      outcome = Outcome.INITIAL;
     }
   }
 
@@ -213,7 +236,7 @@ public final class OsdDrainer {
       throws InterruptedException {
     long after = 0;
     boolean more = true;
-    while (more && isEnabled) {
+    while (more && isRunning()) {
       switch (find(partition, after)) {
         case Result.Failed<FilesFound> f -> {
           round.failed("partition=" + partition, f);
@@ -221,8 +244,8 @@ public final class OsdDrainer {
         }
         case Result.Ok<FilesFound>(FilesFound found) -> {
           round.found(found.inodes().size());
-          if (!found.inodes().isEmpty() && state.isDone()) {
-            state = DrainState.INITIAL; // now, because the node may stop before the round ends
+          if (!found.inodes().isEmpty()) {
+            markUnfinished();
           }
           for (long inode : found.inodes()) {
             free.acquire();
@@ -241,11 +264,11 @@ public final class OsdDrainer {
     Result<FilesFound> answer = mrcClient.find(partition, after);
     for (int i = 0;
         i < MAX_FIND_RETRIES
-            && isEnabled
+            && isRunning()
             && answer instanceof Result.Failed<FilesFound> f
             && TRANSIENT_ERRORS.contains(f.errno());
         i++) {
-      TimeUnit.MILLISECONDS.sleep(MAX_POLL_MILLIS);
+      Thread.sleep(POLL_BACKOFF.max());
       answer = mrcClient.find(partition, after);
     }
     return answer;
@@ -268,11 +291,11 @@ public final class OsdDrainer {
 
   /** Polls a migration for as long as it makes progress. Returns the failure, if any. */
   private Optional<Result.Failed<ReplicasStatus>> move(FileId file) throws InterruptedException {
-    long pause = MIN_POLL_MILLIS;
+    Backoff pause = POLL_BACKOFF;
     int refusals = 0;
     int idlePolls = 0;
     long copiedBytes = 0;
-    while (isEnabled) {
+    while (isRunning()) {
       switch (mrcClient.move(file)) {
         case Result.Ok<ReplicasStatus>(ReplicasStatus s) when s.isDone() -> {
           return Optional.empty();
@@ -296,8 +319,8 @@ public final class OsdDrainer {
           }
         }
       }
-      TimeUnit.MILLISECONDS.sleep(pause);
-      pause = Math.min(2 * pause, MAX_POLL_MILLIS);
+      Thread.sleep(pause.delay());
+      pause = pause.next();
     }
     return Optional.of(new Result.Failed<>(Errno.EAGAIN, "the drain was stopped"));
   }

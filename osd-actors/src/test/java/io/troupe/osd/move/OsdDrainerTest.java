@@ -175,6 +175,24 @@ final class OsdDrainerTest {
   }
 
   @Test
+  void cancelledRoundDoesNotCountForTheNextDrain() throws InterruptedException {
+    CompletableFuture<Thread> round = new CompletableFuture<>();
+    fakeMrcClient.onRound =
+        () -> {
+          osdDrainer.cancel();
+          osdDrainer.begin(true);
+          round.complete(Thread.currentThread());
+        };
+
+    osdDrainer.begin(true);
+
+    assertThat(round.join().join(TIMEOUT)).isTrue();
+    assertThat(osdDrainer.isDone()).isFalse();
+    fakeMrcClient.onRound = () -> {};
+    awaitEmpty();
+  }
+
+  @Test
   void aRecheckThatFindsAFileResumesTheDrainAtOnce() {
     awaitEmpty();
     fakeMrcClient.refused.put(1L, Result.ok(new ReplicasStatus(1, 0, 5))); // keeps the round busy
