@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.CheckedCopy;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.group.GroupMemberStorage;
@@ -249,10 +250,10 @@ final class LocalReplicaRegistry {
 
     @Override
     public Result<CheckedCopy> check(ReplicaCommand.CheckCopy request) {
-      long deadline = System.nanoTime() + CATCH_UP.toNanos();
+      Deadline deadline = Deadline.after(CATCH_UP);
       try {
         while (membership(set).records.position() < request.position()) {
-          if (System.nanoTime() - deadline > 0) {
+          if (deadline.hasExpired()) {
             return Result.failed(Errno.EBUSY, "this member's index is behind");
           }
           LockSupport.parkNanos(CATCH_UP.toNanos() / 400);

@@ -61,12 +61,12 @@ final class RemoteReplicaDisk implements SegmentDisk {
 
   @Override
   public List<Integer> list() {
-    throw new UnsupportedOperationException("only the OSD of a disk can reclaim its space");
+    throw cannotReclaim();
   }
 
   @Override
   public void delete(int id) {
-    throw new UnsupportedOperationException("only the OSD of a disk can reclaim its space");
+    throw cannotReclaim();
   }
 
   @Override
@@ -77,6 +77,10 @@ final class RemoteReplicaDisk implements SegmentDisk {
   @Override
   public long totalBytes() {
     return Long.MAX_VALUE;
+  }
+
+  private static UnsupportedOperationException cannotReclaim() {
+    return new UnsupportedOperationException("only the OSD of a disk can reclaim its space");
   }
 
   private final class RemoteFile implements BlockFile {
@@ -139,12 +143,12 @@ final class RemoteReplicaDisk implements SegmentDisk {
 
     @Override
     public void punch(long offset, long length) {
-      throw new UnsupportedOperationException("only the OSD of a disk can reclaim its space");
+      throw cannotReclaim();
     }
 
     @Override
     public long sizeBytes() {
-      throw new UnsupportedOperationException("only the OSD of a disk can reclaim its space");
+      throw cannotReclaim();
     }
 
     @Override

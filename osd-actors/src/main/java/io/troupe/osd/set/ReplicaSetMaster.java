@@ -7,6 +7,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.Referral;
+import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.replicated.MemberId;
@@ -316,8 +317,8 @@ final class ReplicaSetMaster {
 
   /** Lets the next master fetch what it missed of the last writes. */
   private void awaitComplete(NodeId next) throws InterruptedException {
-    long end = System.nanoTime() + HANDOVER_TIMEOUT.toNanos();
-    while (!monitor.isComplete(next) && !leadership.hasEnded() && System.nanoTime() - end < 0) {
+    Deadline deadline = Deadline.after(HANDOVER_TIMEOUT);
+    while (!monitor.isComplete(next) && !leadership.hasEnded() && !deadline.hasExpired()) {
       if (!monitor.probe(next)) {
         return;
       }
@@ -332,8 +333,8 @@ final class ReplicaSetMaster {
    * cleanly.
    */
   private void awaitEpoch() throws InterruptedException {
-    long end = System.nanoTime() + EPOCH_TIMEOUT.toNanos();
-    while (!leadership.serves() && !leadership.hasEnded() && System.nanoTime() - end < 0) {
+    Deadline deadline = Deadline.after(EPOCH_TIMEOUT);
+    while (!leadership.serves() && !leadership.hasEnded() && !deadline.hasExpired()) {
       if (leadership.leasedEpoch().filter(e -> !resume(e)).isPresent()) {
         return;
       }

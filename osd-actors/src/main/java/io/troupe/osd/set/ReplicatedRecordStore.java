@@ -2,6 +2,7 @@ package io.troupe.osd.set;
 
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.id.Epoch;
+import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
@@ -102,7 +103,7 @@ final class ReplicatedRecordStore implements IndexRecordStore, RetryingLogPropos
   @Override
   public CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
     return new RetryingLogProposal(
-            this, batch, System.nanoTime() + ReplicaSetMaster.RENEWAL_TIMEOUT.toNanos())
+            this, batch, Deadline.after(ReplicaSetMaster.RENEWAL_TIMEOUT))
         .submit(leadership.epoch());
   }
 

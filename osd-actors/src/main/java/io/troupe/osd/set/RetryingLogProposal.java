@@ -1,6 +1,7 @@
 package io.troupe.osd.set;
 
 import io.troupe.actors.id.Epoch;
+import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.ProposalException;
@@ -30,7 +31,7 @@ final class RetryingLogProposal {
 
   private final ReplicatedLog log;
   private final WriteBatch batch;
-  private final long deadline;
+  private final Deadline deadline;
 
   /**
    * Set once an attempt's outcome is unknown. A later refusal then does not prove that nothing was
@@ -38,7 +39,7 @@ final class RetryingLogProposal {
    */
   private volatile boolean mayBeCommitted;
 
-  RetryingLogProposal(ReplicatedLog log, WriteBatch batch, long deadline) {
+  RetryingLogProposal(ReplicatedLog log, WriteBatch batch, Deadline deadline) {
     this.log = log;
     this.batch = batch;
     this.deadline = deadline;
@@ -68,7 +69,7 @@ final class RetryingLogProposal {
               mayBeCommitted |=
                   !(cause instanceof ProposalException p)
                       || p.kind() == ProposalException.Kind.UNKNOWN;
-              if (System.nanoTime() - deadline > 0) {
+              if (deadline.hasExpired()) {
                 return CompletableFuture.failedFuture(
                     new NotReplicaSetMasterException("the set", cause));
               }

@@ -3,10 +3,12 @@ package io.troupe.osd.set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.id.Epoch;
+import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.ProposalException;
 import io.troupe.osd.store.NotReplicaSetMasterException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -42,7 +44,7 @@ final class RetryingLogProposalTest {
             return isOver;
           }
         };
-    return new RetryingLogProposal(log, new WriteBatch(), System.nanoTime() + limitNanos)
+    return new RetryingLogProposal(log, new WriteBatch(), Deadline.after(Duration.ofNanos(limitNanos)))
         .submit(new Epoch(1))
         .toCompletableFuture();
   }
