@@ -44,8 +44,8 @@ public final class DirEntity {
                     timers ->
                         new DirCatalogBehavior(
                             context, timers, volumes, limits, leadership, clock)));
-    if (leadership.serves()) {
-      return catalog;
+    if (leadership.isSole()) {
+      return catalog; // there is no election to wait for
     }
     return Behaviors.receive(
         (context, command) -> {
