@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.sharding.group.DirStorageKeys;
 import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Clock;
@@ -15,7 +16,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** The DIR's entity. While its node is master, it behaves as {@link DirCatalogBehavior}. */
 public final class DirEntity {
-  static final String PERSISTENCE_ID = "Directory";
+  static final String PERSISTENCE_ID = DirStorageKeys.PERSISTENCE_ID;
 
   /** Tells the entity to stop. */
   public record Stop() implements DirectoryCommand.Local {}

@@ -9,9 +9,9 @@ import io.troupe.lsm.group.GroupMemberStorage;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.lsm.pekko.PersistenceRanges;
 import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.group.DamagedMemberTracker;
+import io.troupe.sharding.group.DirStorageKeys;
 import io.troupe.sharding.group.GroupIds;
 import io.troupe.sharding.group.ReplicationGroup;
 import io.troupe.sharding.group.ReplicationGroupHandle;
@@ -32,7 +32,7 @@ public final class DirReplicationGroup {
 
   /** The keys that the DIR owns in a node's store. */
   public static final GroupRanges RANGES =
-      new GroupRanges(PersistenceRanges.ofId(DirEntity.PERSISTENCE_ID));
+      DirStorageKeys.RANGES;
 
   private final ActorSystem<?> system;
   private final int replicas;
@@ -168,7 +168,7 @@ public final class DirReplicationGroup {
       return replicationGroupHost
           .join(
               new ReplicationGroupSpec(
-                  GroupIds.DIR, CELL.name(), CELL, startMode, known, RANGES, lease),
+                  GroupIds.DIR, CELL.name(), CELL, startMode, known, DirStorageKeys.RANGES, lease),
               onServing)
           .thenApply(
               joined -> {
@@ -185,7 +185,7 @@ public final class DirReplicationGroup {
     @Override
     public CompletionStage<Boolean> leave(int view) {
       return replicationGroupHost
-          .leave(GroupIds.DIR, RANGES, view)
+          .leave(GroupIds.DIR, DirStorageKeys.RANGES, view)
           .thenApply(
               left -> {
                 group = left ? ReplicationGroup.ABSENT : group;
