@@ -183,7 +183,13 @@ public final class MrcRole {
 
   private Behavior<FileCommand> file(FileId file) {
     return groupOf(file.partition())
-        .map(group -> FileEntity.create(file, entities(), settings.requestTimeout(), () -> group.get().mastership().epoch()))
+        .map(
+            group ->
+                FileEntity.create(
+                    file,
+                    entities(),
+                    settings.requestTimeout(),
+                    () -> group.get().mastership().epoch()))
         .orElseGet(() -> UnknownVolumeBehaviors.file(file));
   }
 }

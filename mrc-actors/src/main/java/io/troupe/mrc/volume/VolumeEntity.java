@@ -192,7 +192,12 @@ public final class VolumeEntity {
                           PartitionLeadership leadership =
                               new PartitionLeadership(groupLeadership, clock);
                           PartitionLease lease =
-                              new PartitionLease(partition, leadership, entities, settings.leaseDuration(), replies);
+                              new PartitionLease(
+                                  partition,
+                                  leadership,
+                                  entities,
+                                  settings.leaseDuration(),
+                                  replies);
                           Supplier<VolumeEntity> entity =
                               () ->
                                   new VolumeEntity(
@@ -202,13 +207,18 @@ public final class VolumeEntity {
                                       entities,
                                       store,
                                       policy,
-                                      directories, leadership, lease, clock);
+                                      directories,
+                                      leadership,
+                                      lease,
+                                      clock);
                           lease.request();
                           timers.startTimerWithFixedDelay(
                               new Renew(), settings.leaseDuration().dividedBy(3));
                           return waiting(
                               partition,
-                              leadership, lease, entity,
+                              leadership,
+                              lease,
+                              entity,
                               new StartupRequestStash(stash, clock),
                               timers);
                         })));

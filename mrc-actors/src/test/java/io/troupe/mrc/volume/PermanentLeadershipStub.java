@@ -12,7 +12,8 @@ final class PermanentLeadershipStub extends PartitionLeadership {
   boolean handsOver;
 
   PermanentLeadershipStub() {
-    super(GroupLeadership.inCurrentEpoch(ReplicationGroup.SOLE), InstantSource.fixed(Instant.EPOCH));
+    super(
+        GroupLeadership.inCurrentEpoch(ReplicationGroup.SOLE), InstantSource.fixed(Instant.EPOCH));
     onLeaseGranted(new Epoch(1), Instant.MAX);
   }
 

@@ -17,7 +17,11 @@ final class ReplicatedPartitionLeadership extends PartitionLeadership {
       Runnable stepDown,
       BooleanSupplier requestHandover,
       Clock clock) {
-    super(new GroupLeadership(() -> new Member(mastership, hasSpace, willHaveSpace, stepDown, requestHandover), clock), clock);
+    super(
+        new GroupLeadership(
+            () -> new Member(mastership, hasSpace, willHaveSpace, stepDown, requestHandover),
+            clock),
+        clock);
   }
 
   boolean isStillValid(Epoch startEpoch) {

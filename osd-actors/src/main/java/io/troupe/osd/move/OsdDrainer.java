@@ -180,8 +180,8 @@ public final class OsdDrainer {
   }
 
   /**
-   * Starts no further migrations, because the node is stopping. The outcome is kept: heartbeats still
-   * report it, and the last one records permanently whether the OSD was empty.
+   * Starts no further migrations, because the node is stopping. The outcome is kept: heartbeats
+   * still report it, and the last one records permanently whether the OSD was empty.
    */
   public synchronized void stop() {
     state = State.STOPPED;

@@ -154,7 +154,8 @@ public final class ReplicaEntity {
           return Behaviors.withTimers(
               timers -> {
                 ActorEffects effects =
-                    new ActorEffects(context, timers, disk, store.leadership(), store.redirector(), passivate);
+                    new ActorEffects(
+                        context, timers, disk, store.leadership(), store.redirector(), passivate);
                 MigrationTransport migrationTransport =
                     migrationContext
                         .map(p -> p.opened(objects, System.nanoTime()))
@@ -163,10 +164,20 @@ public final class ReplicaEntity {
                         .orElse(MigrationTransport.NONE);
                 ReplicaCore core =
                     new ReplicaCore(
-                        objects, store.settings(), effects, migrationTransport, MigrationSafetyRules.ALL);
+                        objects,
+                        store.settings(),
+                        effects,
+                        migrationTransport,
+                        MigrationSafetyRules.ALL);
                 ReplicaEntity entity =
                     new ReplicaEntity(
-                        context, core, objects, disk, store.leadership(), passivate, migrationContext);
+                        context,
+                        core,
+                        objects,
+                        disk,
+                        store.leadership(),
+                        passivate,
+                        migrationContext);
                 core.begin();
                 return Behaviors.receive(ReplicaCommand.class)
                     .onSignal(PostStop.class, s -> entity.stopped())

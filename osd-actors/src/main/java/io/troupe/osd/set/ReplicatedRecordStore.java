@@ -102,8 +102,7 @@ final class ReplicatedRecordStore implements IndexRecordStore, RetryingLogPropos
   /** Completes when a majority has synced the batch, whatever durability is requested. */
   @Override
   public CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
-    return new RetryingLogProposal(
-            this, batch, Deadline.after(ReplicaSetMaster.RENEWAL_TIMEOUT))
+    return new RetryingLogProposal(this, batch, Deadline.after(ReplicaSetMaster.RENEWAL_TIMEOUT))
         .submit(leadership.epoch());
   }
 
@@ -114,8 +113,11 @@ final class ReplicatedRecordStore implements IndexRecordStore, RetryingLogPropos
 
   @Override
   public CompletionStage<Epoch> retryEpoch(Epoch used) {
-    return leadership.retryEpoch(used, PAUSE)
-.exceptionallyCompose(ended -> CompletableFuture.failedFuture(new NotReplicaSetMasterException("set " + set)));
+    return leadership
+        .retryEpoch(used, PAUSE)
+        .exceptionallyCompose(
+            ended ->
+                CompletableFuture.failedFuture(new NotReplicaSetMasterException("set " + set)));
   }
 
   @Override

@@ -71,7 +71,11 @@ final class ReplicaEntityTest {
   private ActorRef<ReplicaCommand> start(Executor disk) {
     return kit.spawn(
         ReplicaEntity.create(
-            ServedObjectStore.sole(store::open, SETTINGS), FILE, disk, self -> self.tell(new ReplicaEntity.Stop()), Optional.empty()));
+            ServedObjectStore.sole(store::open, SETTINGS),
+            FILE,
+            disk,
+            self -> self.tell(new ReplicaEntity.Stop()),
+            Optional.empty()));
   }
 
   @Test
@@ -81,7 +85,11 @@ final class ReplicaEntityTest {
     ActorRef<ReplicaCommand> leaving =
         kit.spawn(
             ReplicaEntity.create(
-                ServedObjectStore.sole(store::open, SETTINGS), other, Runnable::run, shard.ref()::tell, Optional.empty()));
+                ServedObjectStore.sole(store::open, SETTINGS),
+                other,
+                Runnable::run,
+                shard.ref()::tell,
+                Optional.empty()));
 
     leaving.tell(new ReplicaEntity.Passivate());
     leaving.tell(new ReplicaCommand.Delete(done.ref()));
@@ -206,7 +214,14 @@ final class ReplicaEntityTest {
             },
             0);
     kit.stop(replica);
-    replica = kit.spawn(ReplicaEntity.create(served, FILE, Runnable::run, self -> self.tell(new ReplicaEntity.Stop()), Optional.empty()));
+    replica =
+        kit.spawn(
+            ReplicaEntity.create(
+                served,
+                FILE,
+                Runnable::run,
+                self -> self.tell(new ReplicaEntity.Stop()),
+                Optional.empty()));
 
     assertThat(readAllowingRedirect().failed()).isEqualTo(Errno.EREMOTE);
     isDeposed.set(true);
@@ -404,7 +419,11 @@ final class ReplicaEntityTest {
     replica =
         kit.spawn(
             ReplicaEntity.create(
-                ServedObjectStore.sole(inlining::open, SETTINGS), FILE, Runnable::run, self -> {}, Optional.empty()));
+                ServedObjectStore.sole(inlining::open, SETTINGS),
+                FILE,
+                Runnable::run,
+                self -> {},
+                Optional.empty()));
     MemorySegment block = MemorySegment.ofArray(new byte[4096]).fill((byte) 7);
     for (int o = 0; o < 7; o++) {
       send(ObjectRequest.Kind.WRITE, o, 0, 4096, 0, block).ok();

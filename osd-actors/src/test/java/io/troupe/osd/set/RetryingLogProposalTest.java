@@ -44,7 +44,8 @@ final class RetryingLogProposalTest {
             return isOver;
           }
         };
-    return new RetryingLogProposal(log, new WriteBatch(), Deadline.after(Duration.ofNanos(limitNanos)))
+    return new RetryingLogProposal(
+            log, new WriteBatch(), Deadline.after(Duration.ofNanos(limitNanos)))
         .submit(new Epoch(1))
         .toCompletableFuture();
   }

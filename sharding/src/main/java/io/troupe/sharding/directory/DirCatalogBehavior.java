@@ -135,8 +135,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
     return newCommandHandlerBuilder()
         .forAnyState()
         .onCommand(DirEntity.Stop.class, (state, s) -> Effect().stop())
-        .onCommand(
-            command -> !leadership.isCurrent(), this::stopOnEpochChange)
+        .onCommand(command -> !leadership.isCurrent(), this::stopOnEpochChange)
         .onCommand(
             command -> !mayServe(command),
             (state, command) -> {
@@ -208,8 +207,7 @@ final class DirCatalogBehavior extends DurableStateBehavior<DirectoryCommand, Di
    * catalog.
    */
   private boolean mayServe(DirectoryCommand command) {
-    return command instanceof DirectoryCommand.Local
-        || leadership.holdsLease();
+    return command instanceof DirectoryCommand.Local || leadership.holdsLease();
   }
 
   /**

@@ -31,8 +31,7 @@ public final class DirReplicationGroup {
   private static final CellId CELL = new CellId("directory");
 
   /** The keys that the DIR owns in a node's store. */
-  public static final GroupRanges RANGES =
-      DirStorageKeys.RANGES;
+  public static final GroupRanges RANGES = DirStorageKeys.RANGES;
 
   private final ActorSystem<?> system;
   private final int replicas;
