@@ -60,7 +60,11 @@ public final class GroupLeadership {
   }
 
   /** Starts the leadership if this node is master. Returns whether it has ever started. */
-  public synchronized boolean tryBegin() {
+  public boolean tryBegin() {
+    return !epoch.equals(Epoch.NONE) || beginIfMaster();
+  }
+
+  private synchronized boolean beginIfMaster() {
     if (epoch.equals(Epoch.NONE)) {
       epoch = leasedEpoch().orElse(Epoch.NONE);
     }
@@ -78,7 +82,10 @@ public final class GroupLeadership {
     return now.isValid(clock.instant()) ? Optional.of(now.epoch()) : Optional.empty();
   }
 
-  /** Whether no other member can be master now, so that the local store is up to date. */
+  /**
+   * Whether this node holds the lease in any epoch; a sole member needs none. In-memory state is
+   * valid only if {@link #isCurrent} holds too.
+   */
   public boolean holdsLease() {
     return isSole || group().mastership().isValid(clock.instant());
   }
@@ -106,7 +113,9 @@ public final class GroupLeadership {
     if (!isCurrent()) {
       return false; // a later epoch is not responsible for the failure
     }
-    group().stepDown();
+    if (!isSole) {
+      group().stepDown();
+    }
     return isSole;
   }
 
