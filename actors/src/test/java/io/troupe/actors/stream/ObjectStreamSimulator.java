@@ -1,15 +1,16 @@
 package io.troupe.actors.stream;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.testkit.SimEventLoop;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.Random;
 
 /**
@@ -27,12 +28,6 @@ final class ObjectStreamSimulator {
   /** How long a driver keeps retransmitting after a stream is closed. */
   private static final long LINGER = 5 * SECOND;
 
-  private record Event(long at, long number, Runnable action) implements Comparable<Event> {
-    @Override
-    public int compareTo(Event o) {
-      return at != o.at ? Long.compare(at, o.at) : Long.compare(number, o.number);
-    }
-  }
 
   /** One request at the disk. */
   private record DiskTask(
@@ -45,9 +40,7 @@ final class ObjectStreamSimulator {
 
   final Random random;
   final StreamSettings settings;
-  private final PriorityQueue<Event> events = new PriorityQueue<>();
-  private long nextEventNumber;
-  private long now = 1_000 * SECOND;
+  private final SimEventLoop events;
 
   private final StreamServerProtocol server;
   private final FrameAssembler atOsd;
@@ -77,6 +70,8 @@ final class ObjectStreamSimulator {
       long diskNanos,
       ExecutionListener listener) {
     this.random = new Random(seed);
+ this.events = new SimEventLoop(random);
+ events.advance(Duration.ofSeconds(1_000));
     this.settings = settings;
     this.diskNanos = diskNanos;
     this.listener = listener;
@@ -87,7 +82,7 @@ final class ObjectStreamSimulator {
             rules,
             this::onRequest,
             new SimReplyStreamFactory(),
-            () -> now - osdClockStallNanos,
+            () -> now() - osdClockStallNanos,
             () -> {});
     this.atOsd = new FrameAssembler(server.frameHandler(true));
     every(2 * MILLI, this::osdRound);
@@ -97,11 +92,11 @@ final class ObjectStreamSimulator {
   // ---- time
 
   long now() {
-    return now;
+    return events.nanos();
   }
 
   void after(long nanos, Runnable action) {
-    events.add(new Event(now + nanos, nextEventNumber++, action));
+    events.after(Duration.ofNanos(nanos), action);
   }
 
   void every(long nanos, Runnable action) {
@@ -113,15 +108,7 @@ final class ObjectStreamSimulator {
         });
   }
 
-  void run(long nanos) {
-    long end = now + nanos;
-    while (!events.isEmpty() && events.element().at <= end) {
-      Event e = events.remove();
-      now = Math.max(now, e.at);
-      e.action.run();
-    }
-    now = end;
-  }
+void run(long nanos) { events.runFor(Duration.ofNanos(nanos)); }
 
   // ---- channels
 
@@ -151,7 +138,7 @@ final class ObjectStreamSimulator {
   }
 
   private long arrival(long earliest) {
-    long at = Math.max(earliest, now + 50_000 + random.nextInt(200_000));
+    long at = Math.max(earliest, now() + 50_000 + random.nextInt(200_000));
     if (random.nextInt(100) < lossPercent) {
       at += random.nextInt(100) * MILLI;
     }
@@ -189,16 +176,11 @@ final class ObjectStreamSimulator {
         bytesInFlight += f.bytes().length;
         flip(f.bytes());
         last = arrival(last);
-        events.add(
-            new Event(
-                last,
-                nextEventNumber++,
+        after(last - now(),
                 () -> {
                   bytesInFlight -= f.bytes().length;
-                  if (!closed || now - closedAt < LINGER) {
-                    f.deliver(to);
-                  }
-                }));
+                  if (!closed || now() - closedAt < LINGER) {
+                    f.deliver(to); } });
       }
       return SendResult.DONE;
     }
@@ -206,7 +188,7 @@ final class ObjectStreamSimulator {
     @Override
     public void close() {
       closed = true;
-      closedAt = now;
+      closedAt = now();
     }
   }
 
@@ -227,13 +209,13 @@ final class ObjectStreamSimulator {
 
     @Override
     public long begin(ConnectedStreamClient.Origin origin, String channel, int stream) {
-      ready.put(++last, now + random.nextInt(30) * MILLI);
+      ready.put(++last, now() + random.nextInt(30) * MILLI);
       return last;
     }
 
     @Override
     public Optional<FrameSink> poll(long registrationId, String channel, int stream) {
-      if (now < ready.getOrDefault(registrationId, Long.MAX_VALUE)) {
+      if (now() < ready.getOrDefault(registrationId, Long.MAX_VALUE)) {
         return Optional.empty();
       }
       return Optional.of(new SimChannel(Objects.requireNonNull(listeners.get(stream))));
@@ -262,15 +244,15 @@ final class ObjectStreamSimulator {
   }
 
   void pauseDisk(long nanos) {
-    diskPausesUntil = now + nanos;
+    diskPausesUntil = now() + nanos;
   }
 
   /** Executes one request at a time, as a Replica does. */
   private void disk() {
     while (!diskIsBusy && !queue.isEmpty()) {
-      if (now < diskPausesUntil) {
+      if (now() < diskPausesUntil) {
         diskIsBusy = true;
-        after(diskPausesUntil - now, this::diskIsFree);
+        after(diskPausesUntil - now(), this::diskIsFree);
         return;
       }
       DiskTask t = queue.remove();

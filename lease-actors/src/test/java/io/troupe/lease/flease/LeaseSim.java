@@ -6,11 +6,11 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.CellView;
 import io.troupe.actors.lease.Lease;
 import io.troupe.actors.lease.LeaseMessage;
+import io.troupe.testkit.SimEventLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -45,13 +45,6 @@ final class LeaseSim {
     }
   }
 
-  private record Event(long at, long number, Runnable action) implements Comparable<Event> {
-    @Override
-    public int compareTo(Event o) {
-      int c = Long.compare(at, o.at);
-      return c == 0 ? Long.compare(number, o.number) : c;
-    }
-  }
 
   /** One node across its restarts. */
   private final class Node {
@@ -89,7 +82,7 @@ final class LeaseSim {
     }
 
     long clock() {
-      return time + offset + ahead;
+      return events.epochMicros() + offset + ahead;
     }
 
     void start() {
@@ -111,7 +104,7 @@ final class LeaseSim {
       if (up() && incarnation == expectedIncarnation) {
         running().tick(clock());
         flush(this);
-        schedule(5_000 + random.nextLong(20_000), () -> tick(expectedIncarnation));
+        events.afterMicros(5_000 + random.nextLong(20_000), () -> tick(expectedIncarnation));
       }
     }
 
@@ -128,10 +121,8 @@ final class LeaseSim {
   private final LeaseSafetyRules rules;
   private final boolean jumps;
   private final List<Node> nodes = new ArrayList<>();
-  private final PriorityQueue<Event> events = new PriorityQueue<>();
+  private final SimEventLoop events;
   private final boolean[][] partitioned;
-  private long time = 1_000_000_000_000L;
-  private long numbers;
   private long steps;
 
   // Fault parameters.
@@ -163,6 +154,7 @@ final class LeaseSim {
   LeaseSim(long seed, LeaseSafetyRules rules, boolean jumps) {
     this.jumps = jumps;
     this.random = new SplittableRandom(seed);
+ this.events = new SimEventLoop(random);
     this.rules = rules;
     int count = 3 + random.nextInt(3);
     this.partitioned = new boolean[count][count];
@@ -197,16 +189,14 @@ final class LeaseSim {
   }
 
   private void step() {
-    Event e = events.poll();
-    time = e.at();
-    e.action().run();
+    events.runNext();
     steps++;
     check();
   }
 
   private void check() {
     if (jumps) {
-      nodes.stream().filter(n -> n.held().isPresent()).forEach(n -> lastHeld = time);
+      nodes.stream().filter(n -> n.held().isPresent()).forEach(n -> lastHeld = events.epochMicros());
       return;
     }
     Lease holding = null;
@@ -221,7 +211,7 @@ final class LeaseSim {
       holding = held.get();
     }
     if (holding != null) {
-      lastHeld = time;
+      lastHeld = events.epochMicros();
       if (!holding.isSameAs(last)) {
         if (holding.epoch().compareTo(last.epoch()) <= 0) {
           throw new Violation("step " + steps + ": after " + last + " came " + holding);
@@ -232,9 +222,6 @@ final class LeaseSim {
     }
   }
 
-  private void schedule(long delay, Runnable action) {
-    events.add(new Event(time + delay, numbers++, action));
-  }
 
   private boolean chance(int percent) {
     return random.nextInt(100) < percent;
@@ -248,9 +235,6 @@ final class LeaseSim {
     };
   }
 
-  private Node randomNode() {
-    return nodes.get(random.nextInt(nodes.size()));
-  }
 
   private List<NodeId> randomMembers() {
     List<NodeId> members = new ArrayList<>();
@@ -273,7 +257,7 @@ final class LeaseSim {
               List<LeaseMessage> copy = List.copyOf(batch);
               transmit(from, to, copy);
               if (adoptsAnothersLease(from, copy) && !stable && chance(30)) {
-                schedule(0, () -> crash(from)); // too rare a moment for the random crashes
+                events.afterMicros(0, () -> crash(from)); // too rare a moment for the random crashes
               }
               if (!stable && chance(repeatPercent)) {
                 transmit(from, to, copy);
@@ -295,7 +279,7 @@ final class LeaseSim {
     if (!stable && random.nextInt(1000) < latePerMille) {
       takes = random.nextLong(3 * TIMING.maxLease());
     }
-    schedule(
+    events.afterMicros(
         takes,
         () -> {
           Node n = nodes.get(target);
@@ -308,7 +292,7 @@ final class LeaseSim {
 
   private void onEvent(Node n, int incarnation, LeaseEvent event) {
     if (event instanceof LeaseEvent.Unopened) {
-      schedule(
+      events.afterMicros(
           random.nextLong(2_000),
           () -> {
             if (n.up() && n.incarnation == incarnation) {
@@ -330,7 +314,7 @@ final class LeaseSim {
 
   /** Confirms the lease after a random delay. In a fault phase the holder may hang. */
   private void confirm(Node n, int incarnation) {
-    schedule(
+    events.afterMicros(
         random.nextLong(stable || chance(70) ? TIMING.maxLease() / 3 : 3 * TIMING.maxLease()),
         () -> {
           if (n.up() && n.incarnation == incarnation) {
@@ -342,9 +326,9 @@ final class LeaseSim {
 
   /** All clocks, or one, are far ahead for a while. */
   private void jump() {
-    List<Node> wrong = chance(50) ? nodes : List.of(randomNode());
+    List<Node> wrong = chance(50) ? nodes : List.of(events.oneOf(nodes));
     wrong.forEach(n -> n.ahead = HOUR);
-    schedule(random.nextLong(5 * TIMING.maxLease()), () -> wrong.forEach(n -> n.ahead = 0));
+    events.afterMicros(random.nextLong(5 * TIMING.maxLease()), () -> wrong.forEach(n -> n.ahead = 0));
   }
 
   // ---- fault phase
@@ -356,18 +340,18 @@ final class LeaseSim {
     repeatPercent = chance(50) ? 0 : random.nextInt(30);
     latePerMille = chance(50) ? 0 : random.nextInt(100);
     delay = 200 + random.nextLong(chance(70) ? 10_000 : 50_000);
-    long ends = time + (5 + random.nextInt(40)) * TIMING.maxLease();
+    long ends = events.epochMicros() + (5 + random.nextInt(40)) * TIMING.maxLease();
     long pace = 5_000 + random.nextLong(chance(50) ? 40_000 : 400_000);
     injectFault(pace, ends);
   }
 
   private void injectFault(long pace, long ends) {
-    if (time >= ends) {
+    if (events.epochMicros() >= ends) {
       startStablePhase();
       return;
     }
-    schedule(1 + random.nextLong(pace), () -> injectFault(pace, ends));
-    Node n = randomNode();
+    events.afterMicros(1 + random.nextLong(pace), () -> injectFault(pace, ends));
+    Node n = events.oneOf(nodes);
     if (random.nextInt(1000) < crashPerMille) {
       crash(n);
     }
@@ -428,7 +412,7 @@ final class LeaseSim {
         partitioned[o.index][cutOff.index] = !hears;
       }
     }
-    schedule(random.nextLong(2 * TIMING.maxLease()), this::healPartitions);
+    events.afterMicros(random.nextLong(2 * TIMING.maxLease()), this::healPartitions);
   }
 
   private void healPartitions() {
@@ -446,7 +430,7 @@ final class LeaseSim {
       nodes.forEach(to -> sendCrashNotice(n.ballotIncarnation, to));
     }
     long downtime = chance(50) ? 1_000 : random.nextLong(2 * TIMING.maxLease());
-    schedule(
+    events.afterMicros(
         downtime,
         () -> {
           if (!n.up()) {
@@ -457,7 +441,7 @@ final class LeaseSim {
 
   /** The notice may be lost, or arrive after the node has restarted and won the lease again. */
   private void sendCrashNotice(long exited, Node to) {
-    schedule(
+    events.afterMicros(
         random.nextLong(chance(80) ? delay : 3 * TIMING.maxLease()),
         () -> {
           if (to.up() && !chance(lossPercent)) {
@@ -485,7 +469,7 @@ final class LeaseSim {
   private void handOver(Node n) {
     Optional<Lease> held = n.held();
     if (held.isPresent()) {
-      Optional<NodeId> successor = chance(50) ? Optional.of(randomNode().id) : Optional.empty();
+      Optional<NodeId> successor = chance(50) ? Optional.of(events.oneOf(nodes).id) : Optional.empty();
       n.running().release(CELL, held.get().epoch(), successor, n.clock());
       if (chance(70)) {
         requestLease(n, true);
@@ -502,7 +486,7 @@ final class LeaseSim {
       return;
     }
     if (closers.size() <= view.members().size() / 2) {
-      Node n = randomNode();
+      Node n = events.oneOf(nodes);
       if (n.up() && view.members().contains(n.id) && !closers.contains(n.id)) {
         n.viewOnDisk = view.version() + 1;
         n.open();
@@ -510,7 +494,7 @@ final class LeaseSim {
         closers.add(n.id);
         flush(n);
       }
-    } else if (time + drift() > freeAt) {
+    } else if (events.epochMicros() + drift() > freeAt) {
       view = new CellView(view.version() + 1, randomMembers());
       changing = false;
     }
@@ -535,7 +519,7 @@ final class LeaseSim {
   private void settleView() {
     changeView();
     if (changing) {
-      schedule(1_000, this::settleView);
+      events.afterMicros(1_000, this::settleView);
       return;
     }
     for (Node n : nodes) {
@@ -544,18 +528,18 @@ final class LeaseSim {
     }
     long bound =
         TIMING.mutePeriod() + TIMING.maxLease() + 4 * TIMING.drift() + 30 * TIMING.timeout();
-    schedule(
+    events.afterMicros(
         bound,
         () -> {
-          if (lastHeld < time - 2 * TIMING.drift()) {
+          if (lastHeld < events.epochMicros() - 2 * TIMING.drift()) {
             throw new Violation(
                 "step " + steps + ": nobody holds " + bound + " µs after all is well");
           }
           long before = holders;
-          schedule(
+          events.afterMicros(
               2 * TIMING.maxLease(),
               () -> {
-                if (holders != before || lastHeld < time - 2 * TIMING.drift()) {
+                if (holders != before || lastHeld < events.epochMicros() - 2 * TIMING.drift()) {
                   throw new Violation("step " + steps + ": the holder lost the lease in peace");
                 }
                 startFaultPhase();

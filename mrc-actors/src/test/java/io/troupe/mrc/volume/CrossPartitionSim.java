@@ -17,7 +17,9 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.transaction.CrossPartitionChange;
+import io.troupe.testkit.SimEventLoop;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -26,7 +28,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -55,12 +56,6 @@ final class CrossPartitionSim {
   private static final int END = 200_000;
   private static final List<Name> NAMES = List.of(Name.of("a"), Name.of("b"), Name.of("c"));
 
-  private record Event(long at, long order, Runnable action) implements Comparable<Event> {
-    @Override
-    public int compareTo(Event o) {
-      return at != o.at ? Long.compare(at, o.at) : Long.compare(order, o.order);
-    }
-  }
 
   /** An applied operation and its client. */
   private record Step(long at, SimNamespaceChange op, int client) {}
@@ -72,14 +67,14 @@ final class CrossPartitionSim {
   private final boolean movesDirectories;
 
   final List<SimTransactionPartition> partitions = new ArrayList<>();
-  private final PriorityQueue<Event> events = new PriorityQueue<>();
+  final SimEventLoop events;
   private final Map<OperationId, SimNamespaceChange> requested = new HashMap<>();
   private final Set<OperationId> applied = new HashSet<>();
 
   /** The inode that each applied operation created or linked. */
   private final Map<OperationId, Long> resultInodes = new HashMap<>();
 
-  /** The deadlines of the operations that have one. */
+  /** The deadlines of the operations that have one, in epoch milliseconds. */
   private final Map<OperationId, Long> deadlines = new HashMap<>();
 
   /** The valid replies for pending operations that end without a change. */
@@ -105,8 +100,6 @@ final class CrossPartitionSim {
   /** The inodes that clients know, weighted towards directories. */
   private final List<Long> known = new ArrayList<>(List.of(FileId.ROOT_INODE));
 
-  private long now;
-  private long order;
   private int busyClients = CLIENTS;
 
   /** Each client's pending operation, with the reason for its last retry. */
@@ -123,7 +116,8 @@ final class CrossPartitionSim {
 
   private CrossPartitionSim(long seed, TwoPhaseCommitMutant mutant, int faultsEnd) {
     this.random = new Random(seed);
-    this.faultsEnd = faultsEnd;
+    this.events = new SimEventLoop(random);
+ this.faultsEnd = faultsEnd;
     this.mutant = mutant;
     this.movesDirectories = random.nextInt(3) == 0;
     int count = 2 + random.nextInt(3);
@@ -134,20 +128,20 @@ final class CrossPartitionSim {
   }
 
   long now() {
-    return now;
+    return events.nanos() / 1_000_000;
   }
 
   /** Records that a disk has reported being full. */
   void full() {
-    lastFull = now;
+    lastFull = now();
   }
 
   boolean chance(double probability) {
-    return now < faultsEnd && random.nextDouble() < probability;
+    return now() < faultsEnd && random.nextDouble() < probability;
   }
 
   void after(int millis, Runnable action) {
-    events.add(new Event(now + millis, order++, action));
+    events.after(Duration.ofMillis(millis), action);
   }
 
   int place(int depth, long parent, Name name) {
@@ -235,7 +229,7 @@ final class CrossPartitionSim {
 
   private void applied(OperationId id, long inode) {
     SimNamespaceChange op = Objects.requireNonNull(requested.get(id));
-    trace.add(new Step(now, op, id.place()));
+    trace.add(new Step(now(), op, id.place()));
     assertThat(applied.add(id)).as("carried out once: %s", op).isTrue();
     assertThat(model.apply(op, inode)).as("possible: %s", op).isEmpty();
     if (inode != 0) {
@@ -247,9 +241,9 @@ final class CrossPartitionSim {
 
   /** Checks that a change is decided before its deadline. */
   void decided(OperationId id) {
-    assertThat(now)
+    assertThat(events.millis())
         .as("decided in time: %s", requested.get(id))
-        .isLessThanOrEqualTo(deadlines.getOrDefault(id, now));
+        .isLessThanOrEqualTo(deadlines.getOrDefault(id, Long.MAX_VALUE));
   }
 
   private void updatePossibleReplies(OperationId id, PossibleNoOpReplies u) {
@@ -280,11 +274,11 @@ final class CrossPartitionSim {
     OperationId id = new OperationId(new UUID(1, 1), slot, number);
     SimNamespaceChange op = movesDirectories && number > 4 ? move() : randomOperation();
     requested.put(id, op);
-    PossibleNoOpReplies open = new PossibleNoOpReplies(now);
+    PossibleNoOpReplies open = new PossibleNoOpReplies(now());
     unchanged.put(id, open);
     updatePossibleReplies(id, open);
     if (chance(0.1)) {
-      deadlines.put(id, now + random.nextInt(1_000));
+      deadlines.put(id, events.millis() + random.nextInt(1_000));
     }
     attempt(
         attempt(id, false),
@@ -308,7 +302,7 @@ final class CrossPartitionSim {
         answer -> new VolumeCommand.Once(attempt, op.command(answer)),
         result -> {
           if (result instanceof Result.Failed<Long> f && f.errno() == Errno.EAGAIN) {
-            if (now > deadlines.getOrDefault(id, now)) {
+            if (events.millis() > deadlines.getOrDefault(id, Long.MAX_VALUE)) {
               unchanged.remove(id);
               then.run();
               return;
@@ -335,21 +329,18 @@ final class CrossPartitionSim {
   private SimNamespaceChange move() {
     return new SimNamespaceChange.CrossPartition(
         new CrossPartitionChange.Rename(
-            any(known),
-            any(NAMES),
-            any(known),
-            any(NAMES),
+            events.oneOf(known),
+            events.oneOf(NAMES),
+            events.oneOf(known),
+            events.oneOf(NAMES),
             random.nextInt(3) == 0 ? RenameMode.EXCHANGE : RenameMode.REPLACE));
   }
 
-  private <T> T any(List<T> list) {
-    return list.get(random.nextInt(list.size()));
-  }
 
   private SimNamespaceChange randomOperation() {
-    long parent = any(known);
-    long other = any(known);
-    Name name = any(NAMES);
+    long parent = events.oneOf(known);
+    long other = events.oneOf(known);
+    Name name = events.oneOf(NAMES);
     int dice = random.nextInt(movesDirectories ? 6 : 20);
     if (dice < 6) {
       return new SimNamespaceChange.CrossPartition(
@@ -372,19 +363,19 @@ final class CrossPartitionSim {
     RenameMode mode =
         dice < 17 ? RenameMode.REPLACE : dice < 18 ? RenameMode.NO_REPLACE : RenameMode.EXCHANGE;
     return new SimNamespaceChange.CrossPartition(
-        new CrossPartitionChange.Rename(parent, name, other, any(NAMES), mode));
+        new CrossPartitionChange.Rename(parent, name, other, events.oneOf(NAMES), mode));
   }
 
   private void faults() {
     SimTransactionPartition p = partitions.get(random.nextInt(partitions.size()));
-    if (now < faultsEnd) {
+    if (now() < faultsEnd) {
       if (p.up && random.nextInt(3) == 0) {
         p.crash();
         after(random.nextInt(400), p::restart);
       } else if (random.nextInt(20) == 0) {
-        p.diskHungUntil = now + random.nextInt(20_000);
+        p.diskHungUntil = now() + random.nextInt(20_000);
       } else if (random.nextInt(10) == 0) {
-        p.fullUntil = now + random.nextInt(1_000);
+        p.fullUntil = now() + random.nextInt(1_000);
       }
       after(random.nextInt(500), this::faults);
     }
@@ -399,8 +390,8 @@ final class CrossPartitionSim {
         after(10, () -> client(slot, 1));
       }
       after(random.nextInt(200), this::faults);
-      while (now < END && (busyClients > 0 || now < faultsEnd || hasTransactions())) {
-        step();
+      while (now() < END && (busyClients > 0 || now() < faultsEnd || hasTransactions())) {
+        events.runNext();
       }
       assertThat(busyClients).as("clients that wait for ever: %s", waiting).isZero();
       assertThat(partitions.stream().filter(SimTransactionPartition::hasTransactions))
@@ -412,11 +403,6 @@ final class CrossPartitionSim {
     }
   }
 
-  private void step() {
-    Event next = events.remove();
-    now = next.at();
-    next.action().run();
-  }
 
   /** Runs a single request without retries. */
   Result<Long> ask(CrossPartitionChange crossPartitionChange) {
@@ -429,7 +415,7 @@ final class CrossPartitionSim {
         .process
         .ask(new VolumeCommand.Once(attempt, op.command(answers::add)));
     while (answers.isEmpty()) {
-      step();
+      events.runNext();
     }
     return answers.getFirst();
   }

@@ -66,7 +66,7 @@ final class ParentPointerBackfillSimTest {
     if (!invalidatesTallies) {
       cluster.nodes.forEach(node -> node.process.server.batches().recordParents(inode -> {}));
     }
-    cluster.faultsEnd = cluster.now + 1_000;
+    cluster.faultsEnd = cluster.now() + 1_000;
     cluster.faults();
     for (int i = 0; i < 40; i++) {
       change(

@@ -112,11 +112,11 @@ final class QuotaSim {
                   .orThrow())
           .isTrue();
     }
-    cluster.faultsEnd = cluster.now + FAULTS_MILLIS;
+    cluster.faultsEnd = cluster.now() + FAULTS_MILLIS;
     busy = WRITERS;
     IntStream.range(0, WRITERS).forEach(i -> new Writer(directories.get(i), files.get(i)).next());
     cluster.faults();
-    cluster.runUntil(() -> busy == 0 && cluster.now > cluster.faultsEnd + EXPIRY_MILLIS);
+    cluster.runUntil(() -> busy == 0 && cluster.now() > cluster.faultsEnd + EXPIRY_MILLIS);
 
     if (random.nextBoolean() && used().files() < LIMIT.files()) {
       chownRemainingBytes(cluster.any(directories), files);
@@ -147,8 +147,8 @@ final class QuotaSim {
       cluster.<Done>askAndWait(gift, VolumeCommand.Sync::new).orThrow();
       cluster.node(gift).losePower();
     }
-    long settled = cluster.now + 1_000;
-    cluster.runUntil(() -> cluster.now > settled);
+    long settled = cluster.now() + 1_000;
+    cluster.runUntil(() -> cluster.now() > settled);
     files.forEach(file -> assertOverQuota(truncate(file, size(file) + 1)));
   }
 
@@ -216,7 +216,7 @@ final class QuotaSim {
     }
 
     void next() {
-      if (cluster.now > cluster.faultsEnd) {
+      if (cluster.now() > cluster.faultsEnd) {
         busy--;
       } else {
         cluster.after(random.nextInt(30), this::step);

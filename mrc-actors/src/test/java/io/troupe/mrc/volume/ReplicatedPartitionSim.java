@@ -29,6 +29,7 @@ import io.troupe.mrc.namespace.BatchOverlay;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.testkit.SimEventLoop;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -39,7 +40,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -99,17 +99,10 @@ final class ReplicatedPartitionSim {
     }
   }
 
-  private record Event(long at, long number, Runnable action) implements Comparable<Event> {
-    @Override
-    public int compareTo(Event o) {
-      int c = Long.compare(at, o.at);
-      return c == 0 ? Long.compare(number, o.number) : c;
-    }
-  }
 
   private final SplittableRandom random;
   private final Set<ReplicatedPartitionSafetyRule> rules;
-  private final PriorityQueue<Event> events = new PriorityQueue<>();
+  final SimEventLoop events;
   private final List<SimMrcMachine> machines = new ArrayList<>();
   private final CellView view;
   private final Membership membership;
@@ -122,9 +115,6 @@ final class ReplicatedPartitionSim {
   private final List<LogEntry> log = new ArrayList<>();
 
   private final BatchOverlay emptyVolume = new BatchOverlay(new InMemoryMetadataRecords());
-  private final long start = 1_000_000_000_000L;
-  private long now = start;
-  private long numbers;
   private long steps;
   private long answered;
   private Optional<SimVolumeEntity> currentVolume = Optional.empty();
@@ -142,7 +132,8 @@ final class ReplicatedPartitionSim {
 
   ReplicatedPartitionSim(long seed, Set<ReplicatedPartitionSafetyRule> rules) {
     this.random = new SplittableRandom(seed);
-    this.rules = rules;
+    this.events = new SimEventLoop(random);
+ this.rules = rules;
     this.lossPercent = oneIn(2) ? 0 : random.nextInt(15);
     this.latePerMille = oneIn(3) ? 0 : random.nextInt(60);
     this.delay = oneIn(3) ? 8_000 : 1_000;
@@ -154,7 +145,7 @@ final class ReplicatedPartitionSim {
     volume.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0));
     volume.createFile(FileId.ROOT_INODE, Name.of("lasting"), 0644, Caller.ROOT, true);
     for (int i = 0; i < NODES; i++) {
-      SimMrcMachine machine = new SimMrcMachine(i, () -> now);
+      SimMrcMachine machine = new SimMrcMachine(i, events::epochMicros);
       machine.offset = drift();
       machines.add(machine);
     }
@@ -265,17 +256,16 @@ final class ReplicatedPartitionSim {
 
   private void step() {
     steps++;
-    Event e = Objects.requireNonNull(events.poll());
-    now = e.at();
-    if (now > start + END_AT && over && allCaughtUp()) {
+    events.runNext();
+ boolean isLate = events.nanos() > END_AT * 1_000;
+    if (isLate && over && allCaughtUp()) {
       throw new AssertionError("a file without a name stays, though nobody has it open");
     }
-    if (now > start + END_AT || numbers > MAX_EVENTS) {
+    if (isLate || events.moments() > MAX_EVENTS) {
       throw new Inconclusive(
           "all is well again, but somebody waits in vain: events %,d, %s, all records: %s, files without a name: %s"
-              .formatted(numbers, clients, allCaughtUp(), hasOrphans()));
+              .formatted(events.moments(), clients, allCaughtUp(), hasOrphans()));
     }
-    e.action().run();
   }
 
   private void checkRecords() {
@@ -330,20 +320,20 @@ final class ReplicatedPartitionSim {
 
   /** In microseconds. */
   long now() {
-    return now;
+    return events.epochMicros();
   }
 
   long nanos() {
-    return now * 1_000;
+    return now() * 1_000;
   }
 
   /** Returns a strictly increasing logical timestamp. */
   long stamp() {
-    return ++numbers;
+    return events.moment();
   }
 
   void schedule(long delay, Runnable action) {
-    events.add(new Event(now + delay, stamp(), action));
+    events.afterMicros(delay, action);
   }
 
   long between(long min, long max) {
@@ -487,7 +477,7 @@ final class ReplicatedPartitionSim {
   private void stressLease(SimMrcMachine holder) {
     isolate(holder);
     machines.forEach(m -> m.offset = m == holder ? -TIMING.drift() : TIMING.drift());
-    holder.leasesStalledUntil = now + between(0, 3 * TIMING.maxLease());
+    holder.leasesStalledUntil = now() + between(0, 3 * TIMING.maxLease());
     if (oneIn(3)) {
       machines.stream().filter(m -> m != holder).forEach(this::losePower);
     }

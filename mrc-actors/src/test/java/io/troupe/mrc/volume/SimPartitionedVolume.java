@@ -32,15 +32,10 @@ import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.PartitionTableReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.HashedDirectoryPlacement;
-import java.time.Clock;
+import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -73,10 +68,8 @@ final class SimPartitionedVolume {
       new VolumePolicy(STRIPING, 0777, 0, 0).with(MetadataDurability.INTERVAL);
   private static final int MAX_STEPS = 2_000_000;
 
-  private record Event(long at, long order, Runnable action) {}
 
   final List<Node> nodes = new ArrayList<>();
-  long now = 1_000;
 
   /** Faults happen until this time. While it is 0, every commit is durable. */
   long faultsEnd;
@@ -88,16 +81,15 @@ final class SimPartitionedVolume {
   Runnable invariant = () -> {};
 
   private final Random random;
-  private final PriorityQueue<Event> events =
-      new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
+  private final SimEventLoop events;
   private final DirectoryPlacement placement;
   private int protocol;
   private VolumePolicy policy = POLICY;
-  private long order;
   private long names;
 
   SimPartitionedVolume(Random random, int partitions, int protocol) {
     this.random = random;
+ this.events = new SimEventLoop(random);
     this.protocol = protocol;
     this.placement = new HashedDirectoryPlacement(partitions, 1);
     IntStream.range(0, partitions).forEach(number -> nodes.add(new Node(number)));
@@ -114,9 +106,9 @@ final class SimPartitionedVolume {
   }
 
   void runFor(long millis) {
-    long end = now + millis;
+    long end = now() + millis;
     after(millis, () -> {});
-    runUntil(() -> now >= end);
+    runUntil(() -> now() >= end);
   }
 
   long directoryIn(int partition) {
@@ -166,23 +158,17 @@ final class SimPartitionedVolume {
   }
 
   private boolean chance(double probability) {
-    return now < faultsEnd && random.nextDouble() < probability;
+    return now() < faultsEnd && random.nextDouble() < probability;
   }
 
-  void after(long millis, Runnable action) {
-    events.add(new Event(now + millis, order++, action));
-  }
+long now() { return events.millis(); }
+
+void after(long millis, Runnable action) { events.after(Duration.ofMillis(millis), action); }
 
   void runUntil(BooleanSupplier isOver) {
     for (int steps = 0; !isOver.getAsBoolean(); steps++) {
       assertThat(steps).as("it gets on").isLessThan(MAX_STEPS);
-      if (events.isEmpty()) {
-        now += 1_000;
-      } else {
-        Event next = events.remove();
-        now = next.at();
-        next.action().run();
-      }
+      if (!events.step()) { events.advance(Duration.ofSeconds(1)); }
     }
   }
 
@@ -217,7 +203,7 @@ final class SimPartitionedVolume {
   }
 
   void faults() {
-    if (now < faultsEnd) {
+    if (now() < faultsEnd) {
       after(
           random.nextInt(600),
           () -> {
@@ -263,7 +249,6 @@ final class SimPartitionedVolume {
 
     MrcProcess(Node node) {
       this.node = node;
-      Clock clock = ((InstantSource) () -> Instant.ofEpochMilli(now)).withZone(ZoneOffset.UTC);
       server =
           new PartitionServer(
               node.id,
@@ -272,8 +257,7 @@ final class SimPartitionedVolume {
               (inode, replicas) -> Result.ok(XLOCS),
               placement,
               new PermanentLeadershipStub(),
-              clock,
-              incarnation,
+              events, incarnation,
               this,
               this);
       server.applyPolicy(policy, protocol);
@@ -330,7 +314,7 @@ final class SimPartitionedVolume {
 
     @Override
     public long nanos() {
-      return now * 1_000_000;
+      return now() * 1_000_000;
     }
 
     @Override

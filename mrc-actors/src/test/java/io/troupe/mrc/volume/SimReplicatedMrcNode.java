@@ -13,7 +13,7 @@ import io.troupe.lsm.replicated.MemberId;
 import io.troupe.sharding.group.Mastership;
 import java.time.Clock;
 import java.time.Instant;
-import java.time.ZoneId;
+import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
@@ -235,7 +235,7 @@ final class SimReplicatedMrcNode {
    * Delivers a request. Like the entity, a Volume starts when it may serve and ends with its epoch.
    */
   void ask(VolumeCommand.Asked request) {
-    Clock clock = new NodeClock();
+    Clock clock = ((InstantSource) () -> instant(machine.clock())).withZone(ZoneOffset.UTC);
     ReplicatedPartitionLeadership leadership =
         new ReplicatedPartitionLeadership(
             this::mastership,
@@ -254,20 +254,4 @@ final class SimReplicatedMrcNode {
     volume.receive(request);
   }
 
-  private final class NodeClock extends Clock {
-    @Override
-    public ZoneId getZone() {
-      return ZoneOffset.UTC;
-    }
-
-    @Override
-    public Clock withZone(ZoneId zone) {
-      return this;
-    }
-
-    @Override
-    public Instant instant() {
-      return SimReplicatedMrcNode.instant(machine.clock());
-    }
-  }
 }

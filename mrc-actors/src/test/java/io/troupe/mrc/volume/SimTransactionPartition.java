@@ -22,11 +22,7 @@ import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.PartitionTableReader;
-import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -122,7 +118,7 @@ final class SimTransactionPartition {
             (inode, replicas) -> Result.ok(XLOCS),
             sim::place,
             new PermanentLeadershipStub(),
-            new SimClock(),
+            sim.events,
             new Incarnation(new Epoch(1), sim.random.nextLong()),
             this,
             this);
@@ -282,20 +278,4 @@ final class SimTransactionPartition {
     }
   }
 
-  private final class SimClock extends Clock {
-    @Override
-    public ZoneId getZone() {
-      return ZoneOffset.UTC;
-    }
-
-    @Override
-    public Clock withZone(ZoneId zone) {
-      return this;
-    }
-
-    @Override
-    public Instant instant() {
-      return Instant.ofEpochMilli(sim.now());
-    }
-  }
 }

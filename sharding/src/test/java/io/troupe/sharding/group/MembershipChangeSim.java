@@ -5,12 +5,12 @@ import io.troupe.lsm.replicated.LogEntry;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.lsm.replicated.Membership;
 import io.troupe.lsm.replicated.Position;
+import io.troupe.testkit.SimEventLoop;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -31,12 +31,6 @@ final class MembershipChangeSim {
 
   private static final long SECOND = 1_000_000;
 
-  private record Event(long at, long order, Runnable task) implements Comparable<Event> {
-    @Override
-    public int compareTo(Event other) {
-      return at != other.at ? Long.compare(at, other.at) : Long.compare(order, other.order);
-    }
-  }
 
   /** A stable group keeps its master, but messages in flight may still cause an election. */
   private static final int MAX_EXTRA_ELECTIONS = 3;
@@ -44,11 +38,9 @@ final class MembershipChangeSim {
   final Random random;
   final MembershipProtocolMutant mutant;
   private final List<MembershipSimNode> nodes = new ArrayList<>();
-  private final PriorityQueue<Event> events = new PriorityQueue<>();
+  private final SimEventLoop events;
   private final Set<NodeId> cutOff = new HashSet<>();
   private final List<LogEntry> committedLog = new ArrayList<>();
-  private long now = 1_000 * SECOND;
-  private long order;
   private boolean stable;
   private long incarnations;
   private final int crashes;
@@ -75,7 +67,8 @@ final class MembershipChangeSim {
 
   MembershipChangeSim(long seed, MembershipProtocolMutant mutant) {
     this.random = new Random(seed * 0x9e3779b97f4a7c15L);
-    this.mutant = mutant;
+    this.events = new SimEventLoop(random);
+ this.mutant = mutant;
     List<NodeId> all = new ArrayList<>();
     for (int i = 0; i < NODES; i++) {
       all.add(new NodeId(new UUID(7, i)));
@@ -104,11 +97,11 @@ final class MembershipChangeSim {
   // ---- time and network
 
   long now() {
-    return now;
+    return events.epochMicros();
   }
 
   void schedule(long micros, Runnable task) {
-    events.add(new Event(now + micros, order++, task));
+    events.afterMicros(micros, task);
   }
 
   private void every(long micros, Runnable task) {
@@ -146,8 +139,8 @@ final class MembershipChangeSim {
   }
 
   void run(long seconds) {
-    long end = now + seconds * SECOND;
-    while (now < end) {
+    long end = now() + seconds * SECOND;
+    while (now() < end) {
       step();
     }
   }
@@ -160,9 +153,7 @@ final class MembershipChangeSim {
   }
 
   private void step() {
-    Event next = events.remove();
-    now = next.at();
-    next.task().run();
+    events.runNext();
     check();
   }
 
@@ -300,7 +291,7 @@ final class MembershipChangeSim {
         continue;
       }
       if (acting != null) {
-        throw new AssertionError("several may act at " + now + ": " + acting + node);
+        throw new AssertionError("several may act at " + now() + ": " + acting + node);
       }
       acting = node;
       if (node.committed() < acknowledged) {
@@ -323,9 +314,9 @@ final class MembershipChangeSim {
     if (available.isEmpty()) {
       return;
     }
-    long end = now + MAX_FAILOVER_SECONDS * SECOND;
+    long end = now() + MAX_FAILOVER_SECONDS * SECOND;
     while (nodes.stream().noneMatch(n -> available.contains(n.id) && n.mayAct())) {
-      if (now > end) {
+      if (now() > end) {
         throw new AssertionError("nobody serves, but there are " + available + ": " + nodes);
       }
       someSteps();
@@ -387,9 +378,9 @@ final class MembershipChangeSim {
     cutOff.clear();
     nodes.forEach(n -> n.hang(false));
     nodes.stream().filter(n -> !n.isUp()).forEach(MembershipSimNode::start);
-    long end = now + 300 * SECOND;
+    long end = now() + 300 * SECOND;
     while (!isSettled()) {
-      if (now > end) {
+      if (now() > end) {
         throw new AssertionError(
             "wanted are " + wanted + ", there are " + members + " in view " + view + ": " + nodes);
       }

@@ -3,7 +3,7 @@ package io.troupe.gateway.fs;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.osd.replica.SimOsd;
-import io.troupe.simulation.SimEventLoop;
+import io.troupe.testkit.SimEventLoop;
 import java.util.List;
 
 /**

@@ -25,8 +25,8 @@ import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.mrc.volume.SimMrc;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.osd.store.SimReplicaSet;
-import io.troupe.simulation.SimEventLoop;
-import io.troupe.simulation.SimNetworkLink;
+import io.troupe.testkit.SimEventLoop;
+import io.troupe.testkit.SimNetworkLink;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,7 +89,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
   private int fsyncs;
 
   ClusterSim(long seed, ClusterSimSafetyRules rules) throws IOException {
-    this(seed, rules, ClusterSimScenario::draw);
+    this(seed, rules, events -> SimScenarioFocus.of(seed).narrow(ClusterSimScenario.draw(events)));
   }
 
   ClusterSim(

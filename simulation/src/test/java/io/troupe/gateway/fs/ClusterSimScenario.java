@@ -2,7 +2,7 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
-import io.troupe.simulation.SimEventLoop;
+import io.troupe.testkit.SimEventLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -38,11 +38,8 @@ record ClusterSimScenario(
     int callsPerFault) {
   static final int OSDS = 3;
 
-  static ClusterSimScenario draw(SimEventLoop events) {
-    return SimScenarioFocus.of(events.seed).narrow(drawFreely(events));
-  }
 
-  private static ClusterSimScenario drawFreely(SimEventLoop events) {
+  static ClusterSimScenario draw(SimEventLoop events) {
     List<SimMount.Kind> mounts = new ArrayList<>(List.of(SimMount.Kind.DEFERRING));
     for (int others = 1 + events.random.nextInt(2); others > 0; others--) {
       mounts.add(events.oneOf(List.of(SimMount.Kind.values())));

@@ -1,7 +1,7 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.fs.Name;
-import io.troupe.simulation.SimEventLoop;
+import io.troupe.testkit.SimEventLoop;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

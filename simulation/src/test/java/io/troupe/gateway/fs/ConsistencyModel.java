@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.fs.Name;
 import io.troupe.mrc.volume.MountCallHistory;
-import io.troupe.simulation.SimEventLoop;
+import io.troupe.testkit.SimEventLoop;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.fail;
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.simulation.SimEventLoop;
+import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;

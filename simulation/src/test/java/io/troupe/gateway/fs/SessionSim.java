@@ -3,7 +3,7 @@ package io.troupe.gateway.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Result;
-import io.troupe.simulation.SimEventLoop;
+import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -81,7 +82,7 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
           }
         };
     for (OsdId id : ids) {
-      real.add(new SimOsd(id, eventScheduler, sim.random, disabledRule));
+      real.add(new SimOsd(id, eventScheduler, Random.from(sim.random), disabledRule));
     }
   }
 

@@ -6,7 +6,7 @@ import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.simulation.SimEventLoop;
+import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

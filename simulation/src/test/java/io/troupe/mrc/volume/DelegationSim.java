@@ -17,8 +17,8 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.delegation.DelegationClientSafetyRule;
+import io.troupe.gateway.fs.SimTimer;
 import io.troupe.gateway.succession.Memo;
-import io.troupe.simulation.SimEventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -56,7 +57,7 @@ final class DelegationSim implements SimMrc.Cluster {
 
   private record Size(long size, long began) {}
 
-  private final SimEventLoop events;
+  private final SimTimer events;
   private final SimMrc mrc;
   private final long file;
   private final List<SimCachingMount> mounts = new ArrayList<>();
@@ -77,6 +78,7 @@ final class DelegationSim implements SimMrc.Cluster {
   private final int nameCallPercent;
 
   private final boolean defers;
+  private final boolean cutsOffWithBacklog;
   private boolean lostBacklog;
   private int values;
   private int programs;
@@ -85,7 +87,7 @@ final class DelegationSim implements SimMrc.Cluster {
       long seed,
       Set<io.troupe.mrc.delegation.DelegationSafetyRule> mrcRules,
       Set<DelegationClientSafetyRule> mountRules) {
-    events = new SimEventLoop(seed);
+    events = new SimTimer(new SplittableRandom(seed));
     history = new MountCallHistory(events::moment);
     VolumePolicy policy = new VolumePolicy(STRIPING, 0755, 0, 0);
     mrc = new SimMrc(events, policy, (inode, replicas) -> Result.ok(XLOCS), mrcRules, this);
@@ -93,6 +95,7 @@ final class DelegationSim implements SimMrc.Cluster {
     mrc.start();
     nameCallPercent = events.random.nextInt(3) * 45;
     defers = events.oneIn(2);
+    cutsOffWithBacklog = defers && seed % 4 == 0;
     for (int id = 1; id <= 3; id++) {
       mounts.add(new SimCachingMount(id, events, mrc, file, mountRules));
       if (!defers || id == 1 || events.oneIn(3)) {
@@ -135,7 +138,7 @@ final class DelegationSim implements SimMrc.Cluster {
       next(mount, each);
     }
     events.within(3_000, this::fault);
-    if (defers && events.seed % 4 == 0) {
+    if (cutsOffWithBacklog) {
       events.after(Duration.ofSeconds(1), this::cutOffWithBacklog);
     }
     events.runUntil(() -> programs == 0, Duration.ofMinutes(10));

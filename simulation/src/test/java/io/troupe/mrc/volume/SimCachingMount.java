@@ -23,12 +23,12 @@ import io.troupe.gateway.delegation.DelegationClientSafetyRule;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.delegation.Writes;
+import io.troupe.gateway.fs.SimTimer;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcSyncedClock;
 import io.troupe.gateway.ports.StubClusterRpcClient;
-import io.troupe.simulation.SimEventLoop;
-import io.troupe.simulation.SimNetworkLink;
+import io.troupe.testkit.SimNetworkLink;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +53,7 @@ final class SimCachingMount extends StubClusterRpcClient
   private static final DirectoryView VIEW =
       new DirectoryView(ViewVersion.NONE, List.of(), List.of(), Optional.empty(), Protocol.NEWEST);
 
-  private final SimEventLoop events;
+  private final SimTimer events;
   private final SimMrc server;
   private final long file;
   final Holder holder;
@@ -77,7 +77,7 @@ final class SimCachingMount extends StubClusterRpcClient
 
   SimCachingMount(
       long id,
-      SimEventLoop events,
+      SimTimer events,
       SimMrc server,
       long file,
       Set<DelegationClientSafetyRule> rules) {

@@ -37,7 +37,7 @@ import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.PartitionTableReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
-import io.troupe.simulation.SimEventLoop;
+import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

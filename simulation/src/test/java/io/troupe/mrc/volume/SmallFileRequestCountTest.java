@@ -32,6 +32,7 @@ import io.troupe.gateway.content.WriteMemoryBudget;
 import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.fs.MemoryJournalStore;
 import io.troupe.gateway.fs.OpenedFile;
+import io.troupe.gateway.fs.SimTimer;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.io.BatchingIo;
 import io.troupe.gateway.io.ObjectIo;
@@ -40,7 +41,6 @@ import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.StubClusterRpcClient;
-import io.troupe.simulation.SimEventLoop;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -52,6 +52,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -74,7 +75,7 @@ final class SmallFileRequestCountTest {
   private static final DirectoryView VIEW =
       new DirectoryView(ViewVersion.NONE, List.of(), List.of(), Optional.empty(), Protocol.NEWEST);
 
-  private final SimEventLoop events = new SimEventLoop(1);
+  private final SimTimer events = new SimTimer(new SplittableRandom(1));
   private final SimMrc server =
       new SimMrc(
           events,

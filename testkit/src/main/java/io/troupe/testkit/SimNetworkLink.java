@@ -1,4 +1,4 @@
-package io.troupe.simulation;
+package io.troupe.testkit;
 
 /** The network between one machine and the others. It loses, delays and duplicates messages. */
 public final class SimNetworkLink {
