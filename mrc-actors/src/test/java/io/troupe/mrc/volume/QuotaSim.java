@@ -190,7 +190,7 @@ final class QuotaSim {
     Amount all = Amount.NONE;
     for (SimPartitionedVolume.Node node : cluster.nodes) {
       Amount here =
-          node.records.table(NamespaceTable.INODE).keySet().stream()
+          node.disk.records.table(NamespaceTable.INODE).keySet().stream()
               .map(key -> node.namespace().attributes(ByteBuffer.wrap(key).getLong(16)).orThrow())
               .filter(a -> a.uid() == USER.uid())
               .map(a -> new Amount(node.namespace().quotas().chargedBytes(a), 1))
@@ -298,7 +298,7 @@ final class QuotaSim {
                   FileType.REGULAR.bits(),
                   0,
                   USER,
-                  Optional.of(SimPartitionedVolume.XLOCS),
+                  Optional.of(SimPartitionProcess.XLOCS),
                   Optional.empty()),
               new Deferred.Vouch(at, new VolumeCommand.Writer(inode, id, 1), bytes),
               new Deferred.ReportSize(at, inode, 0, random.nextLong(bytes + 1), at, false));

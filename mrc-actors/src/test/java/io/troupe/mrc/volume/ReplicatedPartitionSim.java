@@ -4,13 +4,10 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.CellId;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.lease.CellView;
@@ -65,12 +62,6 @@ final class ReplicatedPartitionSim {
   /** A file that always exists. */
   static final long PERMANENT_FILE = FileId.ROOT_INODE + 1;
 
-  static final XLocSet XLOCS =
-      new XLocSet(
-          1,
-          List.of(
-              new ReplicaLocation(
-                  new StripingPolicy(4096, 1), List.of(new OsdId(new UUID(9, 9))))));
 
   private static final int NODES = 3;
   private static final List<String> NAMES = List.of("a", "b");
@@ -141,7 +132,7 @@ final class ReplicatedPartitionSim {
     this.faultInterval = stressesLeases || oneIn(3) ? 1_500_000 : 500_000;
     this.clientTimeout = oneIn(3) ? between(300_000, 3_000_000) : END_AT;
     NamespaceWriter volume =
-        new NamespaceWriter(PARTITION, emptyVolume, new FileTime(1, 0), i -> Result.ok(XLOCS));
+        new NamespaceWriter(PARTITION, emptyVolume, new FileTime(1, 0), i -> Result.ok(SimPartitionProcess.XLOCS));
     volume.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0));
     volume.createFile(FileId.ROOT_INODE, Name.of("lasting"), 0644, Caller.ROOT, true);
     for (int i = 0; i < NODES; i++) {

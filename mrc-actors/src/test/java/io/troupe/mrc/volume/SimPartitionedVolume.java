@@ -6,30 +6,19 @@ import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.SyncedEnd;
-import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.lsm.pekko.RecordChange;
-import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceReader;
-import io.troupe.mrc.namespace.PartitionTableReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.HashedDirectoryPlacement;
 import io.troupe.testkit.SimEventLoop;
@@ -39,7 +28,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -51,19 +39,6 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class SimPartitionedVolume {
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 7));
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
-  static final XLocSet XLOCS =
-      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
-  private static final MrcSettings SETTINGS =
-      new MrcSettings(
-          256,
-          10_000,
-          100,
-          2,
-          Duration.ofSeconds(10),
-          Duration.ofSeconds(3),
-          Duration.ofSeconds(5),
-          10,
-          10);
   private static final VolumePolicy POLICY =
       new VolumePolicy(STRIPING, 0777, 0, 0).with(MetadataDurability.INTERVAL);
   private static final int MAX_STEPS = 2_000_000;
@@ -215,10 +190,8 @@ void after(long millis, Runnable action) { events.after(Duration.ofMillis(millis
 
   final class Node {
     final PartitionId id;
-    final List<List<RecordChange>> log = new ArrayList<>();
-    InMemoryMetadataRecords records = new InMemoryMetadataRecords();
-    int synced;
-    MrcProcess process;
+    final SimMetadataDisk disk = new SimMetadataDisk();
+MrcProcess process;
 
     Node(int number) {
       id = new PartitionId(VOLUME, number);
@@ -227,40 +200,24 @@ void after(long millis, Runnable action) { events.after(Duration.ofMillis(millis
     }
 
     NamespaceReader namespace() {
-      return new NamespaceReader(id, records);
+      return new NamespaceReader(id, disk.records);
     }
 
     /** Rolls back to a random earlier state that includes all synced commits. */
     void losePower() {
       process.isOver = true;
-      log.subList(synced + random.nextInt(log.size() - synced + 1), log.size()).clear();
-      synced = log.size();
-      records = new InMemoryMetadataRecords();
-      log.forEach(records::commit);
-      process = new MrcProcess(this);
+      disk.losePower(random.nextInt(disk.unsyncedBatches() + 1));
+process = new MrcProcess(this);
     }
   }
 
-  final class MrcProcess implements PartitionContext, ChangeBatcher.CommitSink {
-    final Incarnation incarnation = new Incarnation(new Epoch(1), random.nextLong());
-    final PartitionServer server;
+  final class MrcProcess extends SimPartitionProcess {
     private final Node node;
-    boolean isOver;
 
     MrcProcess(Node node) {
-      this.node = node;
-      server =
-          new PartitionServer(
-              node.id,
-              SETTINGS,
-              node.records,
-              (inode, replicas) -> Result.ok(XLOCS),
-              placement,
-              new PermanentLeadershipStub(),
-              events, incarnation,
-              this,
-              this);
-      server.applyPolicy(policy, protocol);
+      super(events, Setup.withoutOsds(node.id, 256, placement), node.disk.records);
+this.node = node;
+server.applyPolicy(policy, protocol);
       server.batches().recovered(0);
     }
 
@@ -269,26 +226,14 @@ void after(long millis, Runnable action) { events.after(Duration.ofMillis(millis
       schedule(
           Duration.ofMillis(1 + random.nextInt(3)),
           () -> {
-            node.records.commit(event.changes());
-            node.log.add(event.changes());
-            if (faultsEnd == 0 || (event instanceof VolumeCommitted && syncs)) {
-              node.synced = node.log.size();
-            }
-            invariant.run();
+            node.disk.append(event.changes(), faultsEnd == 0 || (event instanceof VolumeCommitted && syncs));
+invariant.run();
             server.batches().committed();
           });
     }
 
-    @Override
-    public DiskSpaceStatus diskSpace() {
-      return DiskSpaceStatus.THERE;
-    }
 
-    @Override
-    public void transactionLocksChanged() {}
 
-    @Override
-    public void discarded(List<PartitionTableReader.DeletedFile> files) {}
 
     @Override
     public <T> void ask(
@@ -306,56 +251,14 @@ void after(long millis, Runnable action) { events.after(Duration.ofMillis(millis
       nodes.get(other.number()).process.server.handle(read);
     }
 
-    @Override
-    public CompletionStage<Result<List<Attributes>>> attributes(
-        PartitionId other, List<Long> inodes) {
-      throw new AssertionError("nobody lists anything");
-    }
 
-    @Override
-    public long nanos() {
-      return now() * 1_000_000;
-    }
 
-    @Override
-    public void schedule(Duration pause, Runnable action) {
-      after(
-          pause.toMillis(),
-          () -> {
-            if (!isOver) {
-              action.run();
-            }
-          });
-    }
 
-    @Override
-    public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
-      throw new AssertionError("no client sets a size mark");
-    }
 
-    @Override
-    public long random() {
-      return random.nextLong();
-    }
 
-    @Override
-    public void watch(ActorRef<SessionEvent> session) {}
 
-    @Override
-    public void unwatch(ActorRef<SessionEvent> session) {}
 
-    @Override
-    public void tellFile(long inode, FileCommand command) {}
 
-    @Override
-    public <T> CompletionStage<Result<T>> askFile(
-        long inode, Function<ActorRef<Result<T>>, FileCommand> command) {
-      throw new AssertionError("nobody opens file " + inode);
-    }
 
-    @Override
-    public <T> ActorRef<T> ignoreRef() {
-      return SimActorRefs.to(message -> {});
-    }
   }
 }

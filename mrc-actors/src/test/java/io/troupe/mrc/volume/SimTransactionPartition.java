@@ -4,16 +4,9 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
-import io.troupe.actors.id.Epoch;
-import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.SyncedEnd;
-import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.namespace.BatchOverlay;
@@ -21,7 +14,6 @@ import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
-import io.troupe.mrc.namespace.PartitionTableReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,20 +31,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class SimTransactionPartition {
   static final VolumeId VOLUME = new VolumeId(new UUID(7, 7));
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
-  private static final XLocSet XLOCS =
-      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
   private static final int TICK = 1_000;
-  private static final MrcSettings SETTINGS =
-      new MrcSettings(
-          256,
-          10_000,
-          100,
-          2,
-          Duration.ofSeconds(10),
-          Duration.ofSeconds(3),
-          Duration.ofSeconds(5),
-          10,
-          10);
 
   private final CrossPartitionSim sim;
   final PartitionId id;
@@ -74,11 +53,11 @@ final class SimTransactionPartition {
     this.id = new PartitionId(VOLUME, number);
     this.namespace = new NamespaceReader(id, records);
     BatchOverlay overlay = new BatchOverlay(records);
-    new NamespaceWriter(id, overlay, new FileTime(sim.now(), 0), inode -> Result.ok(XLOCS))
+    new NamespaceWriter(id, overlay, new FileTime(sim.now(), 0), inode -> Result.ok(SimPartitionProcess.XLOCS))
         .initialize(new VolumePolicy(STRIPING, 0755, 0, 0))
         .orThrow();
     records.commit(overlay);
-    this.process = new MrcProcess();
+    this.process = new MrcProcess(new CommitOrderRecorder(records));
   }
 
   /** Crashes the process. The batch in flight is either lost or committed, without a reply. */
@@ -89,7 +68,7 @@ final class SimTransactionPartition {
 
   void restart() {
     up = true;
-    process = new MrcProcess();
+    process = new MrcProcess(new CommitOrderRecorder(records));
     process.tick();
   }
 
@@ -108,31 +87,18 @@ final class SimTransactionPartition {
         || !records.table(NamespaceTable.DECISION).isEmpty();
   }
 
-  final class MrcProcess implements PartitionContext, ChangeBatcher.CommitSink {
-    private final CommitOrderRecorder outcomes = new CommitOrderRecorder(records);
-    private final PartitionServer server =
-        new PartitionServer(
-            id,
-            SETTINGS,
-            outcomes,
-            (inode, replicas) -> Result.ok(XLOCS),
-            sim::place,
-            new PermanentLeadershipStub(),
-            sim.events,
-            new Incarnation(new Epoch(1), sim.random.nextLong()),
-            this,
-            this);
+  final class MrcProcess extends SimPartitionProcess {
+    private final CommitOrderRecorder outcomes;
     private Optional<CommitOrderRecorder.Batch> inFlight = Optional.empty();
     private long written;
-    private boolean over;
 
-    MrcProcess() {
+    MrcProcess(CommitOrderRecorder outcomes) { super(sim.events, Setup.withoutOsds(id, 256, sim::place), outcomes); this.outcomes = outcomes;
       server.batches().recovered(0);
       server.opens().graceOver();
     }
 
     void end() {
-      over = true;
+      isOver = true;
       if (sim.random.nextBoolean()) {
         inFlight.ifPresent(o -> sim.commit(SimTransactionPartition.this, o));
       }
@@ -192,11 +158,7 @@ final class SimTransactionPartition {
       return DiskSpaceStatus.THERE;
     }
 
-    @Override
-    public void transactionLocksChanged() {}
 
-    @Override
-    public void discarded(List<PartitionTableReader.DeletedFile> files) {}
 
     // ---- partition context
 
@@ -209,7 +171,7 @@ final class SimTransactionPartition {
           partition,
           command,
           result -> {
-            if (!over) {
+            if (!isOver) {
               answer.accept(result);
             }
           });
@@ -229,53 +191,18 @@ final class SimTransactionPartition {
       return answer;
     }
 
-    @Override
-    public long nanos() {
-      return sim.now() * 1_000_000;
-    }
 
-    @Override
-    public void schedule(Duration pause, Runnable action) {
-      sim.after(
-          (int) pause.toMillis(),
-          () -> {
-            if (!over) {
-              action.run();
-            }
-          });
-    }
 
-    @Override
-    public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
-      throw new AssertionError("no client sets a size mark");
-    }
 
-    @Override
-    public long random() {
-      return sim.random.nextLong();
-    }
 
-    @Override
-    public void watch(ActorRef<SessionEvent> session) {}
 
-    @Override
-    public void unwatch(ActorRef<SessionEvent> session) {}
 
     @Override
     public void tellFile(long inode, FileCommand command) {
       throw new AssertionError("nobody opens file " + inode);
     }
 
-    @Override
-    public <T> CompletionStage<Result<T>> askFile(
-        long inode, Function<ActorRef<Result<T>>, FileCommand> command) {
-      throw new AssertionError("nobody opens file " + inode);
-    }
 
-    @Override
-    public <T> ActorRef<T> ignoreRef() {
-      return SimActorRefs.to(message -> {});
-    }
   }
 
 }

@@ -7,11 +7,8 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
@@ -28,7 +25,6 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -48,8 +44,6 @@ final class DelegationSim implements SimMrc.Cluster {
   private static final long ROOT = FileId.ROOT_INODE;
   private static final List<Name> NAMES = List.of(Name.of("a"), Name.of("b"));
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
-  private static final XLocSet XLOCS =
-      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
   private static final int CALLS = 24;
   private static final int DEVICE = FileType.CHARACTER_DEVICE.bits() | 0600;
 
@@ -90,7 +84,7 @@ final class DelegationSim implements SimMrc.Cluster {
     events = new SimTimer(new SplittableRandom(seed));
     history = new MountCallHistory(events::moment);
     VolumePolicy policy = new VolumePolicy(STRIPING, 0755, 0, 0);
-    mrc = new SimMrc(events, policy, (inode, replicas) -> Result.ok(XLOCS), mrcRules, this);
+    mrc = new SimMrc(events, policy, (inode, replicas) -> Result.ok(SimPartitionProcess.XLOCS), mrcRules, this);
     file = mrc.prepareFile("file");
     mrc.start();
     nameCallPercent = events.random.nextInt(3) * 45;

@@ -5,11 +5,9 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
-import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
@@ -20,8 +18,6 @@ import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
-import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.RecordChange;
@@ -30,9 +26,7 @@ import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.delegation.ExclusiveDelegationTable;
 import io.troupe.mrc.file.SimFileEntities;
 import io.troupe.mrc.namespace.BatchOverlay;
-import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceReader;
-import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.PartitionTableReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -40,7 +34,6 @@ import io.troupe.mrc.placement.FilePlacement;
 import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -48,7 +41,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -97,10 +89,9 @@ public final class SimMrc {
   private final FilePlacement placement;
   private final Set<DelegationSafetyRule> rules;
   private final Cluster cluster;
-  private final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
-  private final List<List<RecordChange>> log = new ArrayList<>();
+private final SimMetadataDisk disk = new SimMetadataDisk();
   private final Set<ActorRef<SessionEvent>> deadSessions = new HashSet<>();
-  final NamespaceReader namespace = new NamespaceReader(PARTITION, records);
+  final NamespaceReader namespace = new NamespaceReader(PARTITION, disk.records);
   private final BacklogRefusalChecker refusals;
   private final Set<Long> holders = new LinkedHashSet<>();
 
@@ -112,10 +103,9 @@ public final class SimMrc {
 
   private UnaryOperator<VolumeCommand.Asked> rewrite = UnaryOperator.identity();
   private Duration tickDelay = DelegationTable.TICK;
-  private int syncedBatches;
   private int starts;
   private boolean hasServed;
-  private @Nullable Server server;
+  private @Nullable MrcProcess running;
 
   /** Creates an MRC with an empty volume; call {@link #start} next. */
   public SimMrc(
@@ -133,22 +123,7 @@ public final class SimMrc {
     var unused = prepare(n -> n.initialize(policy));
   }
 
-  private static MrcSettings settings(Duration claimTimeout) {
-    return new MrcSettings(
-        256,
-        10_000,
-        1_000,
-        2,
-        Duration.ofSeconds(10),
-        Duration.ofSeconds(3),
-        Duration.ofSeconds(5),
-        10,
-        10,
-        MetadataDurability.ALWAYS,
-        Duration.ofSeconds(15),
-        claimTimeout,
-        SessionSettings.DEFAULT);
-  }
+private static MrcSettings settings(Duration claimTimeout) { return SimPartitionProcess.mrcSettings(256, 1_000, claimTimeout); }
 
   /** Applies from the next start on. */
   public void setClaimTimeout(Duration timeout) {
@@ -162,7 +137,7 @@ public final class SimMrc {
 
   /** Changes the volume durably before the first start. */
   public <T> T prepare(Function<NamespaceWriter, Result<T>> change) {
-    BatchOverlay overlay = new BatchOverlay(records);
+    BatchOverlay overlay = new BatchOverlay(disk.records);
     FileTime now = FileTime.of(events.instant());
     T result =
         change
@@ -170,7 +145,7 @@ public final class SimMrc {
             .orThrow();
     List<RecordChange> batch = new ArrayList<>();
     overlay.forEach((table, key, value) -> batch.add(new RecordChange(table.index(), key, value)));
-    append(batch, true);
+    disk.append(batch, true);
     return result;
   }
 
@@ -182,13 +157,6 @@ public final class SimMrc {
         .inode();
   }
 
-  private void append(List<RecordChange> batch, boolean syncs) {
-    records.commit(batch);
-    log.add(batch);
-    if (syncs) {
-      syncedBatches = log.size();
-    }
-  }
 
   /** Rewrites a renewal so that its holder gets the fewest delegations that an MRC grants. */
   public static VolumeCommand.Asked withMinimalDelegationLimit(VolumeCommand.Asked command) {
@@ -213,7 +181,7 @@ public final class SimMrc {
 
   /** The batches in the log. */
   public int commits() {
-    return log.size();
+    return disk.batches();
   }
 
   /** Returns a file's description from the records. */
@@ -226,32 +194,32 @@ public final class SimMrc {
   }
 
   public void ask(VolumeCommand.Asked command) {
-    if (server != null) {
+    if (running != null) {
       if (command instanceof VolumeCommand.RenewTerm c) {
         holders.add(c.holder());
       }
-      server.served.handle(refusals.watch(rewrite.apply(command)));
+      running.server.handle(refusals.watch(rewrite.apply(command)));
     }
   }
 
   public void askFile(FileId file, FileCommand command) {
-    if (server != null) {
-      server.files.tell(file, command);
+    if (running != null) {
+      running.files.tell(file, command);
     }
   }
 
   /** The process of a client has died, which the MRC notices later. */
   public void sessionDied(ActorRef<SessionEvent> session) {
     deadSessions.add(session);
-    if (server != null) {
-      server.expireIfDead(session);
+    if (running != null) {
+      running.expireIfDead(session);
     }
   }
 
   // ---- faults
 
   public boolean isRunning() {
-    return server != null;
+    return running != null;
   }
 
   /** The current run of the MRC's node. */
@@ -260,70 +228,51 @@ public final class SimMrc {
   }
 
   public void start() {
-    starts++;
-    server = new Server();
-    server.begin();
+    if (running != null) { running.isOver = true; }
+starts++;
+    running = new MrcProcess();
+    running.begin();
     hasServed = true;
   }
 
   /** Kills the process. The batch that it was committing may have reached the log. */
   public void kill() {
-    if (server != null && !server.served.delegations().claims().isSaved()) {
-      refusals.recordsLost();
-    }
-    if (server != null && events.oneIn(2)) {
-      server.write(false);
-    }
-    server = null;
-  }
+    if (running == null) { return; }
+if (!running.server.delegations().claims().isSaved()) { refusals.recordsLost(); }
+if (events.oneIn(2)) { running.write(false); }
+running.isOver = true;
+running = null; }
 
-  /** Returns whether the log lost any batch. */
+/** Returns whether the log lost any batch. */
   public boolean losePower() {
     kill();
-    int written = log.size();
-    syncedBatches =
-        events.oneIn(2) ? syncedBatches : events.random.nextInt(syncedBatches, written + 1);
-    log.subList(syncedBatches, written).clear();
-    Arrays.stream(NamespaceTable.values()).forEach(table -> records.table(table).clear());
-    log.forEach(records::commit);
-    if (syncedBatches < written) {
-      refusals.recordsLost();
-    }
-    return syncedBatches < written;
-  }
+    int unsynced = disk.unsyncedBatches();
+int survivors = events.oneIn(2) ? 0 : events.random.nextInt(unsynced + 1);
+disk.losePower(survivors);
+if (survivors < unsynced) { refusals.recordsLost(); }
+return survivors < unsynced; }
 
-  /** One run of the MRC's process. */
-  private final class Server
-      implements PartitionContext, ChangeBatcher.CommitSink, SimFileEntities.Host {
+/** One run of the MRC's process. */
+  private final class MrcProcess
+      extends SimPartitionProcess implements SimFileEntities.Host {
     private final SimFileEntities files = new SimFileEntities(this);
     private final Set<ActorRef<SessionEvent>> watched = new HashSet<>();
-    private final PartitionServer served =
-        new PartitionServer(
-            PARTITION,
-            settings,
-            records,
-            placement,
-            DirectoryPlacement.WITH_PARENT,
-            new PermanentLeadershipStub(),
-            events,
-            new Incarnation(new Epoch(1), random()),
-            this,
-            this,
-            rules);
     private List<RecordChange> inFlight = List.of();
 
-    void begin() {
-      served.applyPolicy(policy, Protocol.NEWEST);
-      served.batches().recovered(log.size());
+    MrcProcess() { super(events, new Setup(PARTITION, settings, placement, DirectoryPlacement.WITH_PARENT, rules), disk.records); }
+
+void begin() {
+      server.applyPolicy(policy, Protocol.NEWEST);
+      server.batches().recovered(disk.batches());
       if (hasServed) {
         schedule(
             settings.reopenGrace(),
             () -> {
               cluster.graceOver();
-              served.opens().graceOver();
+              server.opens().graceOver();
             });
       } else {
-        served.opens().graceOver();
+        server.opens().graceOver();
       }
     }
 
@@ -335,7 +284,7 @@ public final class SimMrc {
           randomDelay(),
           () -> {
             write(event instanceof VolumeCommitted);
-            schedule(randomDelay(), served.batches()::committed);
+            schedule(randomDelay(), server.batches()::committed);
           });
     }
 
@@ -344,18 +293,12 @@ public final class SimMrc {
     }
 
     private void write(boolean syncs) {
-      append(inFlight, syncs);
+      disk.append(inFlight, syncs);
       inFlight = List.of();
       cluster.written();
     }
 
-    @Override
-    public DiskSpaceStatus diskSpace() {
-      return DiskSpaceStatus.THERE;
-    }
 
-    @Override
-    public void transactionLocksChanged() {}
 
     /**
      * Deletes the objects once the removal is durable, as the {@link DeletedFileReaper} does, but
@@ -366,7 +309,7 @@ public final class SimMrc {
       schedule(
           Duration.ofMillis(events.random.nextInt(2_000)),
           () ->
-              served.change(
+              server.change(
                   QueuedChange.sync(
                       synced -> {
                         if (synced instanceof Result.Ok<Done>) {
@@ -387,24 +330,19 @@ public final class SimMrc {
 
     @Override
     public void schedule(Duration pause, Runnable action) {
-      events.after(
-          pause.equals(DelegationTable.TICK) ? tickDelay : pause,
-          () -> {
-            if (equals(server)) {
+      after(pause.equals(DelegationTable.TICK) ? tickDelay : pause, () -> {
               List<Long> recorded =
-                  namespace.holders().stream().filter(served.delegations()::isRecorded).toList();
-              ExclusiveDelegationTable exclusiveDelegationTable = served.delegations().claims();
+                  namespace.holders().stream().filter(server.delegations()::isRecorded).toList();
+              ExclusiveDelegationTable exclusiveDelegationTable = server.delegations().claims();
               List<Long> trusted =
                   holders.stream().filter(h -> !exclusiveDelegationTable.isEvicted(h)).toList();
               action.run();
               recorded.stream()
-                  .filter(h -> !served.delegations().isRecorded(h))
+                  .filter(h -> !server.delegations().isRecorded(h))
                   .forEach(this::holderExpired);
               trusted.stream()
                   .filter(exclusiveDelegationTable::isEvicted)
-                  .forEach(h -> evicted(h, pause.equals(DelegationTable.TICK)));
-            }
-          });
+                  .forEach(h -> evicted(h, pause.equals(DelegationTable.TICK))); });
     }
 
     private void holderExpired(long holder) {
@@ -422,21 +360,7 @@ public final class SimMrc {
       cluster.evicted(holder);
     }
 
-    @Override
-    public void after(Duration delay, Runnable action) {
-      events.after(
-          delay,
-          () -> {
-            if (equals(server)) {
-              action.run();
-            }
-          });
-    }
 
-    @Override
-    public long nanos() {
-      return events.nanos();
-    }
 
     @Override
     public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
@@ -454,10 +378,6 @@ public final class SimMrc {
       return Optional.of(SimMrc.this.process());
     }
 
-    @Override
-    public long random() {
-      return events.random.nextLong();
-    }
 
     @Override
     public void watch(ActorRef<SessionEvent> session) {
@@ -472,7 +392,7 @@ public final class SimMrc {
             () -> {
               if (watched.remove(session)) {
                 cluster.sessionExpired();
-                served.opens().forget(session);
+                server.opens().forget(session);
               }
             });
       }
@@ -485,7 +405,7 @@ public final class SimMrc {
 
     @Override
     public void tellVolume(VolumeCommand.Asked command) {
-      after(Duration.ZERO, () -> served.handle(command));
+      after(Duration.ZERO, () -> server.handle(command));
     }
 
     @Override
@@ -504,34 +424,9 @@ public final class SimMrc {
       after(Duration.ZERO, () -> files.tell(fileId(inode), command));
     }
 
-    @Override
-    public <T> CompletionStage<Result<T>> askFile(
-        long inode, Function<ActorRef<Result<T>>, FileCommand> command) {
-      throw new AssertionError("the Volume has no room for the opens of file " + inode);
-    }
 
-    @Override
-    public <T> void ask(
-        int partition,
-        Function<ActorRef<Result<T>>, VolumeCommand.Asked> command,
-        Consumer<Result<T>> answer) {
-      throw new AssertionError("there is no partition " + partition);
-    }
 
-    @Override
-    public void forward(PartitionId other, VolumeCommand.Read read) {
-      throw new AssertionError("there is no partition " + other);
-    }
 
-    @Override
-    public CompletionStage<Result<List<Attributes>>> attributes(
-        PartitionId other, List<Long> inodes) {
-      throw new AssertionError("there is no partition " + other);
-    }
 
-    @Override
-    public <T> ActorRef<T> ignoreRef() {
-      return SimActorRefs.to(message -> {});
-    }
   }
 }
