@@ -5,25 +5,19 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.Synced;
-import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.OsdSettings;
 import io.troupe.osd.move.MigrationRequest;
 import io.troupe.osd.move.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
-import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
@@ -31,8 +25,6 @@ import java.util.function.Consumer;
  * the real object store, and can be killed, lose power, or stop the replica cleanly.
  */
 final class SimMigrationOsd {
-  private static final OsdSettings SETTINGS =
-      new OsdSettings(1 << 20, 0, 1 << 20, Duration.ofSeconds(5), 4, 50, 10, Duration.ofSeconds(3));
 
   /** Carries requests and data between OSDs. */
   interface Network {
@@ -53,17 +45,14 @@ final class SimMigrationOsd {
   private final Random random;
   private final Network network;
   private final MigrationSafetyRules rules;
-  private final Deque<Runnable> events = new ArrayDeque<>();
-  private final Deque<Runnable> reads = new ArrayDeque<>();
-  private ReplicaCore core;
+  private SimReplicaMailbox mailbox;
+private SimReplicaEntity entity;
   private FileDataHandle objects;
-  private boolean timer;
   private boolean moveTimer;
 
   /** How long the timer of a migration really takes. */
   Duration moveTick = Duration.ofMillis(200);
 
-  private boolean stopping;
   private int generation;
 
   SimMigrationOsd(
@@ -84,7 +73,7 @@ final class SimMigrationOsd {
       store.stage(0, 6, 8);
     }
     this.objects = open();
-    this.core = begin();
+    begin();
   }
 
   private FileDataHandle open() throws ObjectStoreException {
@@ -94,17 +83,12 @@ final class SimMigrationOsd {
     return opened;
   }
 
-  private ReplicaCore begin() {
-    events.clear();
-    reads.clear();
-    timer = false;
+  private void begin() {
     moveTimer = false;
-    stopping = false;
     generation++;
-    SimEffects simEffects = new SimEffects(generation);
-    core = new ReplicaCore(objects, SETTINGS, simEffects, simEffects, rules);
-    core.begin();
-    return core;
+    mailbox = new SimReplicaMailbox();
+entity = new SimReplicaEntity(objects, mailbox, new Transport(), rules);
+entity.core.begin();
   }
 
   @Override
@@ -115,13 +99,7 @@ final class SimMigrationOsd {
         + " epoch "
         + objects.truncateEpoch()
         + (objects.isDeleted() ? " deleted" : "")
-        + (stopping ? " stopping" : "")
-        + " events "
-        + events.size()
-        + " reads "
-        + reads.size()
-        + " "
-        + core;
+        + " " + mailbox + " " + entity;
   }
 
   int generation() {
@@ -141,7 +119,7 @@ final class SimMigrationOsd {
   }
 
   void submit(ReplicaRequest request) {
-    core.submit(request);
+    entity.core.submit(request);
   }
 
   /** Converts a migration request of this OSD to the request that the target receives. */
@@ -168,42 +146,19 @@ final class SimMigrationOsd {
   /** Delivers an event, unless the core that it is meant for has been replaced. */
   void deliver(int expectedGeneration, Consumer<ReplicaCore> event) {
     if (expectedGeneration == generation) {
-      event.accept(core);
+      event.accept(entity.core);
     }
   }
 
-  private final class SimEffects implements ReplicaCore.ReplicaEffects, MigrationTransport {
-    private final int ownGeneration;
+  private final class Transport implements MigrationTransport {
+    private final int ownGeneration = generation;
 
-    SimEffects(int ownGeneration) {
-      this.ownGeneration = ownGeneration;
-    }
 
-    private void later(Runnable event) {
-      if (ownGeneration == generation) {
-        events.add(event);
-      }
-    }
 
-    @Override
-    public void read(ObjectReadPlan range, ObjectResponder answer) {
-      reads.add(
-          () -> {
-            if (answer.begin()) {
-              try {
-                MemorySegment scratch = MemorySegment.ofArray(new byte[range.scratchBytes()]);
-                answer.ok(range.read(scratch), range.owner().incarnation());
-              } catch (ObjectStoreException e) {
-                answer.failed(e.errno(), e.detail());
-              }
-            }
-            core.readDone();
-          });
-    }
 
     @Override
     public void copy(ObjectTransfer objectTransfer) {
-      reads.add(
+      mailbox.read(
           () -> {
             if (objectTransfer.truncateEpoch() != objects.truncateEpoch()) {
               throw new AssertionError("a truncate has freed blocks that are being read");
@@ -213,21 +168,19 @@ final class SimMigrationOsd {
               network.copy(
                   SimMigrationOsd.this, ownGeneration, objectTransfer, objectTransfer.read(memory));
             } catch (ObjectStoreException e) {
-              later(
+              mailbox.soon(
                   () ->
-                      core.copied(
+                      entity.core.copied(
                           objectTransfer.ticket(),
                           objectTransfer.object(),
                           0,
                           Result.failed(e.errno(), e.detail())));
-            }
-            core.copyRead();
-          });
+            } }, entity.core::copyRead);
     }
 
     @Override
     public void pace(long ticket, long bytes) {
-      later(() -> core.paced(ticket));
+      mailbox.soon(() -> entity.core.paced(ticket));
     }
 
     @Override
@@ -245,42 +198,17 @@ final class SimMigrationOsd {
       moveTimer = true;
     }
 
-    @Override
-    public void watchCommit(CompletionStage<Void> commit) {
-      var unused = commit.whenComplete((nothing, failure) -> later(() -> core.commitDone(failure)));
-    }
 
-    @Override
-    public void wakeAfter(Duration delay) {
-      timer = true;
-    }
 
-    @Override
-    public void scheduleResume() {
-      later(() -> core.resume());
-    }
 
-    @Override
-    public void failed(Throwable why) {
-      later(SimMigrationOsd.this::stop);
-    }
 
-    @Override
-    public void unsyncedDataDropped(int lost) {}
   }
 
   // ---- simulation steps
 
   /** Runs one pending task. Returns false if there is none. */
   boolean step() {
-    Deque<Runnable> next =
-        events.isEmpty() || (!reads.isEmpty() && random.nextBoolean()) ? reads : events;
-    Runnable event = next.poll();
-    if (event != null) {
-      event.run();
-      return true;
-    }
-    return store.runSync() || store.commit() || store.runBackground();
+    return mailbox.step(random) || store.runSync() || store.commit() || store.runBackground();
   }
 
   /** Runs one step of the disk or the log. */
@@ -292,19 +220,7 @@ final class SimMigrationOsd {
     }
   }
 
-  boolean fireTimer(boolean ofMove) {
-    if (ofMove ? !moveTimer : !timer) {
-      return false;
-    }
-    if (ofMove) {
-      moveTimer = false;
-      core.onMigrationTimer(moveTick);
-    } else {
-      timer = false;
-      core.onTimer();
-    }
-    return true;
-  }
+boolean fireTimer(boolean ofMove) { if (!ofMove) { return mailbox.fireTimer(); } if (!moveTimer) { return false; } moveTimer = false; entity.core.onMigrationTimer(moveTick); return true; }
 
   /** Advances the time by a day and runs the background sweep. */
   void sweep() {
@@ -317,17 +233,16 @@ final class SimMigrationOsd {
   }
 
   void stop() {
-    stopping = true;
-    core.stop();
+    entity.stop();
   }
 
   /** Replaces a core that has stopped, and returns whether unsynced data was lost. */
   boolean replaceIfStopped() throws Exception {
-    if (!stopping || !core.isIdle()) {
+    if (!entity.hasStopped()) {
       return false;
     }
     long before = objects.incarnation();
-    core.onStopped();
+    entity.core.onStopped();
     objects = open();
     begin();
     return objects.incarnation() != before;

@@ -12,14 +12,12 @@ import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.lsm.Durability;
-import io.troupe.osd.OsdSettings;
+import io.troupe.osd.move.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
-import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -40,8 +38,6 @@ final class SimReplicaFile {
   private static final int OBJECTS = 9;
   private static final int UNITS_PER_OBJECT = OBJECT / UNIT;
   private static final int UNITS = OBJECTS * UNITS_PER_OBJECT;
-  private static final OsdSettings SETTINGS =
-      new OsdSettings(1 << 20, 0, 1 << 20, Duration.ofSeconds(5), 4, 50, 10, Duration.ofSeconds(3));
   private static final ReplicaLocation LOCATION =
       new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(SimObjectStore.OSD));
 
@@ -86,11 +82,10 @@ final class SimReplicaFile {
   private final FileId id;
   private final Random random;
   private final boolean waitsForReads;
-  private final Deque<Runnable> events = new ArrayDeque<>();
-  private final Deque<Runnable> reads = new ArrayDeque<>();
   private final Deque<TruncateOrDelete> pendingTruncates = new ArrayDeque<>();
   private final List<CandidateState> possible = new ArrayList<>();
-  private ReplicaCore core;
+  private SimReplicaMailbox mailbox;
+private SimReplicaEntity entity;
   private FileDataHandle objects;
   private FileState expected;
   private long version;
@@ -99,8 +94,6 @@ final class SimReplicaFile {
   private long survivesKill;
 
   private long survivesPowerLoss;
-  private boolean timer;
-  private boolean stopping;
   private boolean damaged;
   private int unanswered;
   private int currentGeneration;
@@ -114,130 +107,52 @@ final class SimReplicaFile {
     this.objects = store.open(id);
     this.expected = readState();
     possible.add(new CandidateState(0, expected));
-    this.core = begin();
+    begin();
   }
 
   /** Starts a new core and drops the callbacks of the previous one. */
-  private ReplicaCore begin() {
-    events.clear();
-    reads.clear();
+  private void begin() {
     pendingTruncates.clear();
-    timer = false;
-    stopping = false;
     damaged = false;
     unanswered = 0;
     currentGeneration++;
-    core = new ReplicaCore(objects, SETTINGS, new SimEffects(currentGeneration));
-    core.begin();
-    return core;
+    mailbox = new ObservingMailbox();
+entity = new SimReplicaEntity(objects, mailbox, MigrationTransport.NONE, MigrationSafetyRules.ALL);
+    entity.core.begin();
   }
 
-  /** Queues the core's effects as simulation events. */
-  private final class SimEffects implements ReplicaCore.ReplicaEffects {
-    private final int generation;
+/** Updates the model when the core commits or fails. */
+private final class ObservingMailbox extends SimReplicaMailbox {
+@Override
+public void read(Runnable read, Runnable done) { if (waitsForReads) { super.read(read, done); } else { super.read(read, () -> {}); soon(done); } }
 
-    SimEffects(int generation) {
-      this.generation = generation;
-    }
+@Override
+public void commitStarted() { possible.add(new CandidateState(version, expected)); if (!pendingTruncates.isEmpty()) { possible.add(new CandidateState(version + 1, pendingTruncates.peek().after(expected))); } }
 
-    private void later(Runnable event) {
-      if (generation == currentGeneration) {
-        events.add(event);
-      }
-    }
-
-    @Override
-    public void read(ObjectReadPlan range, ObjectResponder answer) {
-      Runnable reading =
-          () -> {
-            try {
-              if (!answer.begin()) {
-                return;
-              }
-              MemorySegment scratch = MemorySegment.ofArray(new byte[range.scratchBytes()]);
-              answer.read(
-                  range.read(scratch),
-                  range.owner().incarnation(),
-                  range.owner().truncateEpoch(),
-                  1);
-            } catch (ObjectStoreException e) {
-              answer.failed(e.errno(), e.detail());
-            }
-          };
-      if (waitsForReads) {
-        reads.add(
-            () -> {
-              reading.run();
-              core.readDone();
-            });
-      } else {
-        reads.add(reading);
-        later(() -> core.readDone());
-      }
-    }
-
-    @Override
-    public void watchCommit(CompletionStage<Void> commit) {
-      possible.add(new CandidateState(version, expected));
-      if (!pendingTruncates.isEmpty()) {
-        possible.add(new CandidateState(version + 1, pendingTruncates.peek().after(expected)));
-      }
-      var unused = commit.whenComplete((nothing, failure) -> later(() -> core.commitDone(failure)));
-    }
-
-    @Override
-    public void wakeAfter(Duration delay) {
-      timer = true;
-    }
-
-    @Override
-    public void scheduleResume() {
-      later(() -> core.resume());
-    }
-
-    @Override
-    public void failed(Throwable why) {
-      damaged = true; // reads in flight may miss what the disk has dropped
-      later(SimReplicaFile.this::stop);
-    }
-
-    @Override
-    public void unsyncedDataDropped(int lost) {}
-  }
+@Override
+public void failed() {
+damaged = true; // reads in flight may miss what the disk has dropped
+} }
 
   // ---- simulation steps
 
   /** Runs one pending task. Returns false if there is none. */
   boolean step() {
-    Deque<Runnable> next =
-        events.isEmpty() || (!reads.isEmpty() && random.nextBoolean()) ? reads : events;
-    Runnable event = next.poll();
-    if (event != null) {
-      event.run();
-    }
-    return event != null;
-  }
+    return mailbox.step(random); }
 
-  /** Fires the timer, if it is set. */
+/** Fires the timer, if it is set. */
   boolean fireTimer() {
-    boolean due = timer;
-    if (due) {
-      timer = false;
-      core.onTimer();
-    }
-    return due;
-  }
+    return mailbox.fireTimer(); }
 
-  void stop() {
-    stopping = true;
-    core.stop();
+void stop() {
+    entity.stop();
   }
 
   /** Replaces the core if it has stopped. */
   void replaceIfStopped() throws ObjectStoreException {
-    if (stopping && core.isIdle()) {
+    if (entity.hasStopped()) {
       long before = objects.incarnation();
-      core.onStopped();
+      entity.core.onStopped();
       assertThat(unanswered).as("requests without an answer").isZero();
       reopen(survivesKill, before, false);
     }
@@ -302,7 +217,7 @@ final class SimReplicaFile {
 
   private void submit(ReplicaRequest request) {
     unanswered++;
-    core.submit(request);
+    entity.core.submit(request);
   }
 
   /** Receives the result of a request that the client has not abandoned. */
@@ -544,7 +459,7 @@ final class SimReplicaFile {
   }
 
   void close() {
-    core.onStopped();
+    entity.core.onStopped();
   }
 
   // ---- invariants

@@ -7,9 +7,7 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.OsdSettings;
 import io.troupe.osd.store.FileDataHandle;
-import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
 import io.troupe.osd.store.SimOsdStorage;
@@ -24,10 +22,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,9 +43,6 @@ public final class SimOsd {
     void lost();
   }
 
-  private static final OsdSettings SETTINGS =
-      new OsdSettings(
-          1 << 20, 0, 1 << 20, Duration.ofSeconds(5), 4, 200, 10, Duration.ofSeconds(3));
 
   private final Set<WriteSequenceTracker.ReplaySafetyRule> rules;
   private final EventScheduler eventScheduler;
@@ -109,15 +102,13 @@ public final class SimOsd {
     private final FileId file;
 
     /** Absent if the file could not be opened: the next request tries again. */
-    private @Nullable ReplicaCore core;
+    private @Nullable SimReplicaEntity entity;
 
     private @Nullable FileDataHandle objects;
 
     /** Counts the cores, so that callbacks of an earlier one are dropped. */
     private int generation;
 
-    private int timers;
-    private boolean stopping;
 
     /** Why the file could not be opened. */
     private Errno refusal = Errno.EIO;
@@ -128,8 +119,7 @@ public final class SimOsd {
 
     void forget() {
       generation++;
-      stopping = false;
-      core = null;
+      entity = null;
       objects = null;
     }
 
@@ -138,28 +128,27 @@ public final class SimOsd {
       store.hold(false); // a new inode number may have to be recorded first
       try {
         objects = store.open(file);
-        core = new ReplicaCore(objects, SETTINGS, new SimEffects(this, generation), rules);
+        entity = new SimReplicaEntity(objects, 200, new EntityHost(this), rules);
       } catch (ObjectStoreException e) {
         // Refuse requests, like an entity that cannot read its state.
         refusal = e.errno() == Errno.EBUSY ? Errno.EBUSY : Errno.EIO;
       }
       store.hold(true);
-      if (core != null) {
-        core.begin();
+      if (entity != null) {
+        entity.core.begin();
       }
     }
 
     void stop() {
-      if (core != null) {
-        stopping = true;
-        core.stop();
+      if (entity != null) {
+        entity.stop();
       }
     }
 
     /** Ends a core that was told to stop and has finished its work. */
     void closeIfStopped() {
-      if (stopping && core != null && core.isIdle()) {
-        core.onStopped();
+      if (entity != null && entity.hasStopped()) {
+        entity.core.onStopped();
         if (isRestarting) {
           forget();
         } else {
@@ -169,80 +158,30 @@ public final class SimOsd {
     }
   }
 
-  /** Queues the core's effects as simulation events. */
-  private final class SimEffects implements ReplicaCore.ReplicaEffects {
-    private final Replica replica;
-    private final int ownGeneration;
+/** Runs the events of one entity on the simulation's scheduler, until the entity is replaced. */
+private final class EntityHost implements SimReplicaEntity.Host {
+private final Replica replica;
+private final int generation;
+private int timers;
 
-    SimEffects(Replica replica, int ownGeneration) {
-      this.replica = replica;
-      this.ownGeneration = ownGeneration;
-    }
+EntityHost(Replica replica) { this.replica = replica; this.generation = replica.generation; }
 
-    private void soon(Consumer<ReplicaCore> event) {
-      eventScheduler.soon(() -> run(event));
-    }
+private void run(Runnable event) { if (generation == replica.generation) { event.run(); advance(); } }
 
-    private void run(Consumer<ReplicaCore> event) {
-      if (ownGeneration == replica.generation && replica.core != null) {
-        event.accept(replica.core);
-        advance();
-      }
-    }
+@Override
+public void soon(Runnable event) { eventScheduler.soon(() -> run(event)); }
 
-    @Override
-    public void read(ObjectReadPlan range, ObjectResponder answer) {
-      soon(
-          c -> {
-            try {
-              if (answer.begin()) {
-                MemorySegment scratch = MemorySegment.ofArray(new byte[range.scratchBytes()]);
-                answer.read(
-                    range.read(scratch),
-                    range.owner().incarnation(),
-                    range.owner().truncateEpoch(),
-                    1);
-              }
-            } catch (ObjectStoreException e) {
-              answer.failed(e.errno(), e.detail());
-            }
-            c.readDone();
-          });
-    }
+@Override
+public void read(Runnable read, Runnable done) { soon(() -> { read.run(); done.run(); }); }
 
-    @Override
-    public void watchCommit(CompletionStage<Void> commit) {
-      var unused = commit.whenComplete((nothing, failure) -> soon(c -> c.commitDone(failure)));
-    }
+@Override
+public void setTimer(Duration delay, Runnable event) { int timer = ++timers; eventScheduler.after(delay, () -> { if (timer == timers) { run(event); } }); }
 
-    @Override
-    public void wakeAfter(Duration delay) {
-      int timer = ++replica.timers;
-      eventScheduler.after(
-          delay,
-          () -> {
-            if (timer == replica.timers) {
-              run(ReplicaCore::onTimer);
-            }
-          });
-    }
+@Override
+public void failed() { eventScheduler.lost(); }
 
-    @Override
-    public void scheduleResume() {
-      soon(ReplicaCore::resume);
-    }
-
-    @Override
-    public void failed(Throwable why) {
-      eventScheduler.lost();
-      soon(c -> replica.stop());
-    }
-
-    @Override
-    public void unsyncedDataDropped(int lost) {
-      eventScheduler.lost();
-    }
-  }
+@Override
+public void unsyncedDataDropped() { eventScheduler.lost(); } }
 
   /** Schedules the follow-up work after each event. */
   private void advance() {
@@ -251,7 +190,7 @@ public final class SimOsd {
       return;
     }
     replicas.values().forEach(Replica::closeIfStopped);
-    if (isRestarting && batches == 0 && replicas.values().stream().allMatch(r -> r.core == null)) {
+    if (isRestarting && batches == 0 && replicas.values().stream().allMatch(r -> r.entity == null)) {
       isRestarting = false;
       try {
         store.stop();
@@ -292,16 +231,16 @@ public final class SimOsd {
 
   private void submit(FileId file, ReplicaRequest request) {
     Replica replica = replicas.computeIfAbsent(file, Replica::new);
-    if (replica.core == null && isRestarting) {
+    if (replica.entity == null && isRestarting) {
       return; // the process is shutting down
     }
-    if (replica.core == null) {
+    if (replica.entity == null) {
       replica.begin();
     }
-    if (replica.core == null) {
+    if (replica.entity == null) {
       request.refuse(replica.refusal, "the replica cannot be read");
     } else {
-      replica.core.submit(request);
+      replica.entity.core.submit(request);
     }
     advance();
   }
@@ -416,7 +355,7 @@ public final class SimOsd {
   }
 
   private boolean isServing() {
-    return replicas.values().stream().anyMatch(r -> r.core != null);
+    return replicas.values().stream().anyMatch(r -> r.entity != null);
   }
 
   /** Restarts the process cleanly. */
