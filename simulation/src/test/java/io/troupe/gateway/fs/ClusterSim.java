@@ -173,9 +173,9 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
         calls, errors, fsyncs, clusterFaultInjector.count(), events.moment(), events.nanos());
   }
 
-  private void repairNetwork() {
-    mrcLink.makeReliable();
-    mounts.forEach(mount -> mount.link.makeReliable());
+  void setNetwork(SimNetworkLink.Profile profile) { mrcLink.setProfile(profile); mounts.forEach(mount -> mount.link.setProfile(profile)); }
+
+void repairNetwork() { setNetwork(SimNetworkLink.Profile.RELIABLE);
     osds.forEach(osd -> osd.set().ifPresent(SimReplicaSet::healNetwork));
   }
 

@@ -62,7 +62,11 @@ record ClusterSimScenario(
         events.oneIn(2) ? 15 : 50);
   }
 
-  @SafeVarargs
+  /** A cluster without random tasks and faults, for a test that makes its own. */
+static ClusterSimScenario quiet(MetadataDurability durability, int stripeWidth, int sets, long unsyncedMemoryBytes, List<SimMount.Kind> mounts, boolean defersAtOnce) {
+return new ClusterSimScenario(durability, Set.of(), stripeWidth, sets, unsyncedMemoryBytes, mounts, defersAtOnce, false, true, false, false, List.of(), List.of(), 1); }
+
+@SafeVarargs
   private static <T> List<T> some(SimEventLoop events, int percent, T... all) {
     List<T> some = new ArrayList<>();
     for (T one : all) {

@@ -5,12 +5,12 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.testkit.SimNetworkLink;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -29,23 +29,15 @@ final class ScriptedClusterSim {
     List<SimMount.Kind> mounts =
         List.of(SimMount.Kind.DEFERRING, SimMount.Kind.STRICT, SimMount.Kind.CLOSE_TO_OPEN);
     ClusterSimScenario quiet =
-        new ClusterSimScenario(
-            MetadataDurability.INTERVAL,
-            Set.of(),
+        ClusterSimScenario.quiet(MetadataDurability.INTERVAL,
             1,
             0,
             1 << 20,
             mounts,
-            false,
-            false,
-            isNetworkReliable,
-            false,
-            false,
-            List.of(),
-            List.of(),
-            1);
+            false);
     cluster = new ClusterSim(seed, ClusterSimSafetyRules.ALL, events -> quiet);
     cluster.startServers();
+if (!isNetworkReliable) { cluster.setNetwork(SimNetworkLink.Profile.LOSSY); }
     first = cluster.mounts.get(0);
     second = cluster.mounts.get(1);
     inode = cluster.sharedFiles.getFirst();

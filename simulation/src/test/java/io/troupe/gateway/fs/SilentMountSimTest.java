@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -41,21 +40,12 @@ final class SilentMountSimTest {
   SilentMountSimTest() throws IOException {
     List<SimMount.Kind> mounts = List.of(SimMount.Kind.DEFERRING, SimMount.Kind.STRICT);
     ClusterSimScenario quiet =
-        new ClusterSimScenario(
-            MetadataDurability.INTERVAL,
-            Set.of(),
+        ClusterSimScenario.quiet(MetadataDurability.INTERVAL,
             1,
             0,
             1 << 20,
             mounts,
-            true,
-            false,
-            true,
-            false,
-            false,
-            List.of(),
-            List.of(),
-            1);
+            true);
     cluster = new ClusterSim(1, ClusterSimSafetyRules.ALL, events -> quiet);
     cluster.mrc.setClaimTimeout(Duration.ofSeconds(30));
     cluster.mrc.setTickDelay(Duration.ofMillis(500)); // as with Pekko's scheduler

@@ -20,7 +20,6 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -45,21 +44,12 @@ final class SizeMarkSimTest {
     Run(MetadataDurability durability) throws IOException {
       List<SimMount.Kind> mounts = List.of(SimMount.Kind.DEFERRING, SimMount.Kind.DEFERRING);
       ClusterSimScenario quiet =
-          new ClusterSimScenario(
-              durability,
-              Set.of(),
+          ClusterSimScenario.quiet(durability,
               ClusterSimScenario.OSDS,
               0,
               1 << 20,
               mounts,
-              false,
-              false,
-              true,
-              false,
-              false,
-              List.of(),
-              List.of(),
-              1);
+              false);
       cluster = new ClusterSim(1, ClusterSimSafetyRules.ALL, events -> quiet);
       cluster.startServers();
       writer = cluster.mounts.getFirst();

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -48,21 +47,12 @@ final class UnreportedLossSimTest {
 
     Run(Setup setup) throws IOException {
       ClusterSimScenario quiet =
-          new ClusterSimScenario(
-              setup.durability(),
-              Set.of(),
+          ClusterSimScenario.quiet(setup.durability(),
               1,
               0,
               0,
               List.of(setup.kind()),
-              false,
-              false,
-              true,
-              false,
-              false,
-              List.of(),
-              List.of(),
-              1);
+              false);
       cluster = new ClusterSim(1, ClusterSimSafetyRules.ALL, events -> quiet);
       cluster.startServers();
       oldInode = create(OLD).attributes().inode();
