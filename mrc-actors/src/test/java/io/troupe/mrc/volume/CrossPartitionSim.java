@@ -18,6 +18,7 @@ import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.transaction.CrossPartitionChange;
 import io.troupe.testkit.SimEventLoop;
+import io.troupe.testkit.SimNetworkLink;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -68,6 +70,7 @@ final class CrossPartitionSim {
 
   final List<SimTransactionPartition> partitions = new ArrayList<>();
   final SimEventLoop events;
+private final SimNetworkLink network;
   private final Map<OperationId, SimNamespaceChange> requested = new HashMap<>();
   private final Set<OperationId> applied = new HashSet<>();
 
@@ -112,12 +115,16 @@ final class CrossPartitionSim {
   /** Creates a simulation without random faults. */
   CrossPartitionSim() {
     this(1, TwoPhaseCommitMutant.NONE, 0);
+network.makeReliable();
   }
 
   private CrossPartitionSim(long seed, TwoPhaseCommitMutant mutant, int faultsEnd) {
     this.random = new Random(seed);
     this.events = new SimEventLoop(random);
- this.faultsEnd = faultsEnd;
+ this.network = new SimNetworkLink(events);
+network.setProfile(new SimNetworkLink.Profile(3, 5, 20, 2_500, 20));
+after(faultsEnd, network::makeReliable);
+this.faultsEnd = faultsEnd;
     this.mutant = mutant;
     this.movesDirectories = random.nextInt(3) == 0;
     int count = 2 + random.nextInt(3);
@@ -150,64 +157,23 @@ final class CrossPartitionSim {
 
   // ---- messages
 
-  /** Sends a request between partitions. The callback runs once, with EAGAIN on a timeout. */
+  /** Sends a request to a partition. The callback runs once, with EAGAIN on a timeout. */
   <T> void ask(
       int partition,
       Function<ActorRef<Result<T>>, VolumeCommand.Asked> command,
       Consumer<Result<T>> answer) {
-    ask(partition, chance(0.1) ? 2 : 1, once -> command.apply(SimActorRefs.to(once)), answer);
-  }
+    CompletableFuture<Result<T>> first = new CompletableFuture<>();
+var unused = first.thenAccept(result -> after(0, () -> answer.accept(result)));
+send(partition, command.apply(SimActorRefs.to(result -> network.send(() -> first.complete(result)))));
+after(REPLY_TIMEOUT_MILLIS, () -> first.complete(Result.failed(Errno.EAGAIN))); }
 
-  /**
-   * Sends a request to a partition.
-   *
-   * @param copies how many copies of the request may arrive
-   */
-  private <T> void ask(
-      int partition,
-      int copies,
-      Function<Consumer<Result<T>>, VolumeCommand.Asked> command,
-      Consumer<Result<T>> answer) {
-    boolean[] answered = {false};
-    Consumer<Result<T>> once =
-        result -> {
-          if (!answered[0]) {
-            answered[0] = true;
-            answer.accept(result);
-          }
-        };
-    for (int i = 0; i < copies; i++) {
-      send(
-          partition,
-          command.apply(
-              result -> {
-                if (!chance(0.05)) {
-                  after(delay(), () -> once.accept(result));
-                }
-              }));
-    }
-    after(REPLY_TIMEOUT_MILLIS, () -> once.accept(Result.failed(Errno.EAGAIN)));
-  }
+/** Sends a command without waiting for its reply, which may go to a third party. */
+void send(int partition, VolumeCommand.Asked command) {
+SimTransactionPartition to = partitions.get(partition);
+// A client's attempt never arrives twice, because it says whether it is the first.
+network.send(!(command instanceof VolumeCommand.Once), () -> { if (to.up) { mutant.deliver(to, command, chance(0.3)); } }); }
 
-  /** Sends a command without waiting for its reply, which may go to a third party. */
-  void send(int partition, VolumeCommand.Asked command) {
-    SimTransactionPartition to = partitions.get(partition);
-    if (!chance(0.05)) {
-      after(
-          delay(),
-          () -> {
-            if (to.up) {
-              mutant.deliver(to, command, chance(0.3));
-            }
-          });
-    }
-  }
-
-  private int delay() {
-    return chance(0.05) ? random.nextInt(2_500) : 1 + random.nextInt(5);
-  }
-
-  // ---- applied changes
+// ---- applied changes
 
   void commit(SimTransactionPartition partition, CommitOrderRecorder.Batch batch) {
     batch.outcomes().forEach(this::applied);
@@ -298,9 +264,8 @@ final class CrossPartitionSim {
     OperationId id = attempt.operation();
     this.<Long>ask(
         PartitionId.numberOf(op.routingInode()),
-        1, // late or never, but not twice: each attempt says whether it is the first
-        answer -> new VolumeCommand.Once(attempt, op.command(answer)),
-        result -> {
+        replyTo -> new VolumeCommand.Once(attempt, op.command(replyTo::tell)),
+result -> {
           if (result instanceof Result.Failed<Long> f && f.errno() == Errno.EAGAIN) {
             if (events.millis() > deadlines.getOrDefault(id, Long.MAX_VALUE)) {
               unchanged.remove(id);

@@ -66,8 +66,7 @@ final class ParentPointerBackfillSimTest {
     if (!invalidatesTallies) {
       cluster.nodes.forEach(node -> node.process.server.batches().recordParents(inode -> {}));
     }
-    cluster.faultsEnd = cluster.now() + 1_000;
-    cluster.faults();
+    cluster.injectFaultsFor(1_000);
     for (int i = 0; i < 40; i++) {
       change(
           cluster,

@@ -112,10 +112,9 @@ final class QuotaSim {
                   .orThrow())
           .isTrue();
     }
-    cluster.faultsEnd = cluster.now() + FAULTS_MILLIS;
+    cluster.injectFaultsFor(FAULTS_MILLIS);
     busy = WRITERS;
     IntStream.range(0, WRITERS).forEach(i -> new Writer(directories.get(i), files.get(i)).next());
-    cluster.faults();
     cluster.runUntil(() -> busy == 0 && cluster.now() > cluster.faultsEnd + EXPIRY_MILLIS);
 
     if (random.nextBoolean() && used().files() < LIMIT.files()) {

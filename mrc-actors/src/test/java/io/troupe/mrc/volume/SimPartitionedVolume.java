@@ -22,6 +22,7 @@ import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.HashedDirectoryPlacement;
 import io.troupe.testkit.SimEventLoop;
+import io.troupe.testkit.SimNetworkLink;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +42,8 @@ final class SimPartitionedVolume {
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
   private static final VolumePolicy POLICY =
       new VolumePolicy(STRIPING, 0777, 0, 0).with(MetadataDurability.INTERVAL);
-  private static final int MAX_STEPS = 2_000_000;
+  private static final SimNetworkLink.Profile FAULTS = new SimNetworkLink.Profile(2, 5, 30, 1_000, 20);
+private static final int MAX_STEPS = 2_000_000;
 
 
   final List<Node> nodes = new ArrayList<>();
@@ -57,6 +59,7 @@ final class SimPartitionedVolume {
 
   private final Random random;
   private final SimEventLoop events;
+private final SimNetworkLink network;
   private final DirectoryPlacement placement;
   private int protocol;
   private VolumePolicy policy = POLICY;
@@ -65,7 +68,9 @@ final class SimPartitionedVolume {
   SimPartitionedVolume(Random random, int partitions, int protocol) {
     this.random = random;
  this.events = new SimEventLoop(random);
-    this.protocol = protocol;
+    this.network = new SimNetworkLink(events);
+network.setProfile(FAULTS.withoutFaults());
+this.protocol = protocol;
     this.placement = new HashedDirectoryPlacement(partitions, 1);
     IntStream.range(0, partitions).forEach(number -> nodes.add(new Node(number)));
   }
@@ -132,9 +137,6 @@ final class SimPartitionedVolume {
     return nodes.get(PartitionId.numberOf(inode));
   }
 
-  private boolean chance(double probability) {
-    return now() < faultsEnd && random.nextDouble() < probability;
-  }
 
 long now() { return events.millis(); }
 
@@ -161,29 +163,25 @@ void after(long millis, Runnable action) { events.after(Duration.ofMillis(millis
       Consumer<Result<T>> answer) {
     CompletableFuture<Result<T>> first = new CompletableFuture<>();
     var unused = first.thenAccept(result -> after(0, () -> answer.accept(result)));
-    for (int copies = chance(0.1) ? 2 : 1; copies > 0; copies--) {
+    
       VolumeCommand.Asked asked =
-          command.apply(SimActorRefs.to((Result<T> result) -> send(() -> first.complete(result))));
+          command.apply(SimActorRefs.to((Result<T> result) -> network.send(() -> first.complete(result))));
       if (!drops.test(asked) || faultsEnd == 0) {
-        send(() -> node(inode).process.server.handle(asked));
-      }
-    }
-    after(200, () -> first.complete(Result.failed(Errno.EAGAIN)));
+        network.send(() -> node(inode).process.server.handle(asked));
+      } after(200, () -> first.complete(Result.failed(Errno.EAGAIN)));
   }
 
-  private void send(Runnable arrival) {
-    if (!chance(0.03)) {
-      after(chance(0.03) ? random.nextInt(1_000) : 1 + random.nextInt(4), arrival);
-    }
-  }
 
-  void faults() {
+  /** Starts network faults and power losses, which end after that time. */
+void injectFaultsFor(long millis) { faultsEnd = now() + millis; network.setProfile(FAULTS); after(millis, network::makeReliable); schedulePowerLoss(); }
+
+private void schedulePowerLoss() {
     if (now() < faultsEnd) {
       after(
           random.nextInt(600),
           () -> {
             any(nodes).losePower();
-            faults();
+            schedulePowerLoss();
           });
     }
   }
