@@ -49,7 +49,10 @@ public class SimEventLoop extends Clock {
     return random.nextInt(n) == 0;
   }
 
-  public <T> T oneOf(List<T> choices) {
+  /** Draws no random number for 0, so that an unused fault leaves a seed its run. */
+public boolean chance(int percent) { return percent > 0 && random.nextInt(100) < percent; }
+
+public <T> T oneOf(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 

@@ -160,7 +160,7 @@ final class CheckedSystemCalls {
         (Result<Integer> result) -> {
           Arrays.fill(bytes, (byte) -1); // the kernel reuses its buffer
           // A write returns even if the MRC has not taken its report before the time-out.
-          change.atRisk |= events.nanos() - beganNanos > SimMount.CONTENT_TIMEOUT.toNanos();
+          change.atRisk |= events.nanos() - beganNanos > cluster.settings.dataTimeout().toNanos();
           content.ended(change, result instanceof Result.Ok<Integer>);
           mount.written(handle.number());
           mount.changed(handle.inode());

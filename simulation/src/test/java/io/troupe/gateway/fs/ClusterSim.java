@@ -2,7 +2,6 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
@@ -56,7 +55,7 @@ import java.util.stream.IntStream;
  * <p>{@code -Dseed=N -Dtrace=true} repeats a run and prints its calls, messages and faults.
  */
 final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
-  private static final int OBJECT_BYTES = 4096;
+  static final int OBJECT_BYTES = 4096;
   private static final Duration LIMIT = Duration.ofMinutes(30);
 
   /**
@@ -68,7 +67,8 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
 
   final SimEventLoop events;
   final ClusterSimSafetyRules rules;
-  final ClusterSimScenario scenario;
+  final ClusterSimSettings settings;
+final ClusterSimScenario scenario;
   final ConsistencyModel consistencyModel;
   final DirectoryView view;
   final SimMrc mrc;
@@ -81,7 +81,14 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
 
   final ClusterSimWorkload workload;
   final ClusterFaultInjector clusterFaultInjector;
-  private final List<OsdId> osdIds = new ArrayList<>();
+  
+/** The share of the clients' requests that OSDs refuse with EBUSY. */
+int busyPercent;
+
+/** The share of the clients' requests to OSDs that fail with EIO, before or after they ran. */
+int errorPercent;
+
+private final List<OsdId> osdIds = new ArrayList<>();
   private final long[] osdDownUntilNanos = new long[ClusterSimScenario.OSDS];
   private final SimNetworkLink mrcLink;
   private int calls;
@@ -95,7 +102,11 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
   ClusterSim(
       long seed, ClusterSimSafetyRules rules, Function<SimEventLoop, ClusterSimScenario> draw)
       throws IOException {
-    this.events = new SimEventLoop(seed);
+    this(seed, rules, ClusterSimSettings.DEFAULT, draw); }
+
+ClusterSim(long seed, ClusterSimSafetyRules rules, ClusterSimSettings settings, Function<SimEventLoop, ClusterSimScenario> draw) throws IOException {
+this.events = new SimEventLoop(seed);
+this.settings = settings;
     this.rules = rules;
     this.scenario = draw.apply(events);
     this.consistencyModel = new ConsistencyModel(events);
@@ -111,7 +122,8 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
             striping, 0755, 0, 0, Optional.of(scenario.durability()), 1, scenario.features());
     this.view = viewOf(policy);
     this.mrc = new SimMrc(events, policy, (i, copies) -> place(i, striping), rules.ofMrc(), this);
-    this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-1"));
+    mrc.setProtocol(settings.protocol());
+this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-1"));
     this.directory =
         mrc.prepare(n -> n.makeDirectory(FileId.ROOT_INODE, Name.of("small"), 0755, Caller.ROOT))
             .inode();
@@ -122,7 +134,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
     this.clusterFaultInjector = new ClusterFaultInjector(this);
   }
 
-  private static DirectoryView viewOf(VolumePolicy policy) {
+  private DirectoryView viewOf(VolumePolicy policy) {
     PartitionRecord partition = PartitionRecord.first(List.of(new NodeId(new UUID(2, 2))));
     VolumeRecord volume =
         new VolumeRecord(
@@ -132,7 +144,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
             List.of(partition),
             VolumeRecord.State.ACTIVE);
     return new DirectoryView(
-        ViewVersion.NONE, List.of(), List.of(volume), Optional.empty(), Protocol.NEWEST);
+        ViewVersion.NONE, List.of(), List.of(volume), Optional.empty(), settings.protocol());
   }
 
   private Result<XLocSet> place(long inode, StripingPolicy striping) {

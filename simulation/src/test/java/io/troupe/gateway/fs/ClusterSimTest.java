@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -84,22 +82,9 @@ final class ClusterSimTest {
     "REFUSE_EVICTED, SILENT_CLAIMANTS, 202"
   })
   void detectsADisabledRule(String rule, SimScenarioFocus focus, int firstSeed) throws IOException {
-    ClusterSimSafetyRules rules = new ClusterSimSafetyRules(rule);
-    Set<Long> failed = ConcurrentHashMap.newKeySet();
-    SeededSimulationRunner.Run withoutRule =
-        n -> {
-          failed.add(n);
-          run(focus.seed(n), rules);
-          failed.remove(n);
-        };
+    ClusterSimSafetyRules.assertDetected(rule, firstSeed, (n, rules) -> run(focus.seed(n), rules)); }
 
-    assertThat(SeededSimulationRunner.anyFails(firstSeed, 5_000, withoutRule)).isTrue();
-    for (long n : failed) { // the control: only the missing rule may cause the failure
-      run(focus.seed(n), ClusterSimSafetyRules.ALL);
-    }
-  }
-
-  private static ClusterSim.Counts run(long seed, ClusterSimSafetyRules rules) throws IOException {
+private static ClusterSim.Counts run(long seed, ClusterSimSafetyRules rules) throws IOException {
     return new ClusterSim(seed, rules).run();
   }
 }

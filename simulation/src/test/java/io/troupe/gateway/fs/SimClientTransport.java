@@ -192,9 +192,15 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
       Duration limit) {
     CompletableFuture<Result<T>> answer = answerWithin(limit, Errno.ETIMEDOUT);
     ReplicaCommand asked = command.apply(replyTo(answer));
-    send(true, () -> cluster.deliver(osd, file, asked));
-    return answer;
-  }
+    return askOsd(true, answer, () -> cluster.deliver(osd, file, asked)); }
+
+/** Sends a request to an OSD, and injects the errors that the cluster is set to. */
+private <T> CompletionStage<Result<T>> askOsd(boolean mayDuplicate, CompletionStage<Result<T>> answer, Runnable arrives) {
+if (events.chance(cluster.busyPercent)) { return answerWithin(Duration.ofMillis(1), Errno.EBUSY); }
+boolean fails = events.chance(cluster.errorPercent);
+if (fails && events.oneIn(2)) { return answerWithin(Duration.ofMillis(1), Errno.EIO); }
+send(mayDuplicate, arrives);
+return fails ? answer.thenApply(result -> Result.failed(Errno.EIO, "injected")) : answer; }
 
   @Override
   public boolean isAlive(OsdId osd) {
@@ -217,8 +223,7 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
           case BATCH -> ObjectBatch.payloadOf(memory);
         };
     MemorySegment payload = MemorySegment.ofArray(sent.toArray(ValueLayout.JAVA_BYTE));
-    send(
-        false,
+return askOsd(false, answer,
         () -> {
           events.trace("    OSD", osd, request);
           cluster
@@ -226,9 +231,7 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
               .ifPresent(
                   o ->
                       o.transfer(
-                          request, payload, new SimTransferResponder(request, memory, atOsd)));
-        });
-    return answer;
+                          request, payload, new SimTransferResponder(request, memory, atOsd))); });
   }
 
   /**

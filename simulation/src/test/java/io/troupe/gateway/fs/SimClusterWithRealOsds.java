@@ -46,8 +46,6 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
   /** The percentage of messages that are slow. */
   int slowPercent;
 
-  /** Some answers are lost together with their connection, which is noticed soon. */
-  boolean losesConnections;
 
   boolean isMrcOffline;
 
@@ -135,11 +133,6 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
     sim.after(limit, () -> answer.complete(Result.failed(Errno.ETIMEDOUT, "nobody answers")));
     CompletableFuture<Result<T>> serverReply = new CompletableFuture<>();
     boolean answerLost = happens(lossPercent);
-    if (answerLost && losesConnections && sim.random.nextBoolean()) {
-      sim.after(
-          Duration.ofMillis(sim.random.nextInt(MAX_DELAY_MILLIS)),
-          () -> answer.complete(Result.failed(Errno.ETIMEDOUT, "the connection is gone")));
-    }
     var unused =
         serverReply.thenAccept(
             result -> {

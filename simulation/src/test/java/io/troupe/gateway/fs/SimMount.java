@@ -46,8 +46,6 @@ final class SimMount implements OuterCache {
   private static final VolumeId VOLUME = SimMrc.PARTITION.volume();
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
   private static final Duration ATTRIBUTE_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(60);
-  static final Duration CONTENT_TIMEOUT = Duration.ofSeconds(30);
 
   /** The kind of client that runs on the machine. */
   enum Kind {
@@ -111,8 +109,9 @@ final class SimMount implements OuterCache {
     final VolumeFileSystem fs;
 
     Client() {
-      Retry retry = new Retry(ports, CONTENT_TIMEOUT, Duration.ofMinutes(10));
-      Mrc mrc = new Mrc(ports, new Retry(ports, METADATA_TIMEOUT), MetadataDurability.INTERVAL);
+      ClusterSimSettings settings = cluster.settings;
+Retry retry = new Retry(ports, settings.dataTimeout(), settings.slowOsdTimeout());
+      Mrc mrc = new Mrc(ports, new Retry(ports, settings.metadataTimeout()), MetadataDurability.INTERVAL);
       fs =
           new VolumeFileSystem(
               VOLUME,
@@ -123,7 +122,7 @@ final class SimMount implements OuterCache {
               session,
               events,
               cluster.rules.ofContent(),
-              new WriteMemoryBudget(cluster.scenario.unsyncedMemoryBytes(), CONTENT_TIMEOUT, ports),
+              new WriteMemoryBudget(cluster.scenario.unsyncedMemoryBytes(), settings.dataTimeout(), ports),
               holder);
       if (kind != Kind.CLOSE_TO_OPEN) {
         fs.offerDelegations();
@@ -163,7 +162,10 @@ final class SimMount implements OuterCache {
     }
   }
 
-  boolean isServing() {
+  /** The client, for a program that runs in its process. */
+VolumeFileSystem fs() { return server.fs; }
+
+boolean isServing() {
     return server.ports.isAlive();
   }
 

@@ -103,7 +103,8 @@ private final SimMetadataDisk disk = new SimMetadataDisk();
 
   private UnaryOperator<VolumeCommand.Asked> rewrite = UnaryOperator.identity();
   private Duration tickDelay = DelegationTable.TICK;
-  private int starts;
+  private int protocol = Protocol.NEWEST;
+private int starts;
   private boolean hasServed;
   private @Nullable MrcProcess running;
 
@@ -130,7 +131,10 @@ private static MrcSettings settings(Duration claimTimeout) { return SimPartition
     settings = settings(timeout);
   }
 
-  /** Sets how long the timer of the delegations really takes. */
+  /** Applies from the next start on. */
+public void setProtocol(int number) { protocol = number; }
+
+/** Sets how long the timer of the delegations really takes. */
   public void setTickDelay(Duration delay) {
     tickDelay = delay;
   }
@@ -262,7 +266,7 @@ return survivors < unsynced; }
     MrcProcess() { super(events, new Setup(PARTITION, settings, placement, DirectoryPlacement.WITH_PARENT, rules), disk.records); }
 
 void begin() {
-      server.applyPolicy(policy, Protocol.NEWEST);
+      server.applyPolicy(policy, protocol);
       server.batches().recovered(disk.batches());
       if (hasServed) {
         schedule(
