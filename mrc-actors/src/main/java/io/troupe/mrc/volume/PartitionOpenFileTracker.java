@@ -608,4 +608,6 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
   Set<ActorRef<SessionEvent>> openers() {
     return openCounts.openers();
   }
+
+int openCount(long inode) { return openers().stream().mapToInt(session -> openCounts.opens(inode, session)).sum(); }
 }

@@ -2,6 +2,7 @@ package io.troupe.mrc.volume;
 
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
+import io.troupe.mrc.namespace.MetadataRecords;
 import io.troupe.mrc.namespace.NamespaceTable;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -11,7 +12,9 @@ import java.util.List;
 final class SimMetadataDisk {
   final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
   private final List<List<RecordChange>> log = new ArrayList<>();
-  private int syncedBatches;
+  private final InMemoryMetadataRecords durable = new InMemoryMetadataRecords();
+private int batchesInDurable;
+private int syncedBatches;
 
   void append(List<RecordChange> batch, boolean syncs) {
     records.commit(batch);
@@ -30,4 +33,7 @@ final class SimMetadataDisk {
     Arrays.stream(NamespaceTable.values()).forEach(table -> records.table(table).clear());
     log.forEach(records::commit);
   }
+
+/** Returns the records without the unsynced batches. */
+MetadataRecords durableRecords() { log.subList(batchesInDurable, syncedBatches).forEach(durable::commit); batchesInDurable = syncedBatches; return durable; }
 }

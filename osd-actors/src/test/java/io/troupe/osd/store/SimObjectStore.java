@@ -358,7 +358,11 @@ public final class SimObjectStore {
 
   // ---- inspection
 
-  /** Whether all commits would survive a power loss. */
+  /** Opens a file in a copy of the store that has lost all unsynced data. */
+public FileDataHandle openDurable(FileId file) throws IOException, ObjectStoreException {
+return new ObjectStore(OSD, records.asOf(records.synced()), List.of(), disk.backup(), sizes, () -> now, Runnable::run, task -> {}).open(file); }
+
+/** Whether all commits would survive a power loss. */
   public boolean isSynced() {
     return records.synced() == records.done();
   }

@@ -88,6 +88,9 @@ int busyPercent;
 /** The share of the clients' requests to OSDs that fail with EIO, before or after they ran. */
 int errorPercent;
 
+/** Until then the servers count as alive, but take no request from a client. */
+long stalledUntilNanos;
+
 private final List<OsdId> osdIds = new ArrayList<>();
   private final long[] osdDownUntilNanos = new long[ClusterSimScenario.OSDS];
   private final SimNetworkLink mrcLink;

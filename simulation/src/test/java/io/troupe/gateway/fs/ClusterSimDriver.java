@@ -7,11 +7,14 @@ import io.troupe.osd.replica.SimOsd;
 import io.troupe.testkit.SimEventLoop;
 import io.troupe.testkit.SimNetworkLink;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 
 /**
  * Runs a workload with its own faults and checker on a {@link ClusterSim} of Java clients, and lets
@@ -83,7 +86,15 @@ final class ClusterSimDriver {
 
   long open(VolumeFileSystem fs) { return await(fs.open(inode, false)).orThrow().handle(); }
 
-  // ---- the servers
+  /** Runs until a closed client has nothing left to send. */
+void awaitDone(VolumeFileSystem fs) { events.runUntil(fs::isDone, Duration.ofSeconds(10).plusNanos(events.nanos())); }
+
+// ---- the servers
+
+void restartMrc(boolean losesPower) { if (losesPower) { cluster.mrc.losePower(); } else { cluster.mrc.kill(); } cluster.mrc.start(); }
+
+/** Ends the faults of the network and of the OSDs' disks. */
+void stopFaults() { cluster.repairNetwork(); cluster.busyPercent = 0; cluster.errorPercent = 0; cluster.clusterFaultInjector.stop(); }
 
   private SimOsd osdOf(long object) { return cluster.osds.get(Math.floorMod(inode + object, ClusterSimScenario.OSDS)); }
 
@@ -91,4 +102,13 @@ final class ClusterSimDriver {
 
   /** Returns an object's data at its OSD, durable or not; empty if it cannot be read. */
   Optional<byte[]> content(long object) { return osdOf(object).content(file(), object, ClusterSim.OBJECT_BYTES); }
+
+/** Returns the file's first bytes as the worst power loss of all OSDs would leave them. */
+byte[] durableContent(int length) {
+int size = ClusterSim.OBJECT_BYTES;
+ByteBuffer all = ByteBuffer.allocate(length);
+for (SimOsd osd : cluster.osds) {
+List<Long> objects = LongStream.range(0, length / size).filter(o -> osdOf(o).equals(osd)).boxed().toList();
+osd.durableContent(file(), objects, size).forEach((o, bytes) -> all.put(o.intValue() * size, bytes)); }
+return all.array(); }
 }

@@ -113,7 +113,7 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
     link.send(
         mayDuplicate,
         () -> {
-          if (isConnected) {
+          if (isConnected && nanos() >= cluster.stalledUntilNanos) {
             arrives.run();
           }
         });

@@ -37,6 +37,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -193,7 +194,12 @@ public void setProtocol(int number) { protocol = number; }
     return namespace.describe(inode).orThrow();
   }
 
-  public boolean exists(long inode) {
+  /** Returns a file's size in the synced records. */
+public long durableSize(long inode) { return new NamespaceReader(PARTITION, disk.durableRecords()).attributes(inode).orThrow().sizeBytes(); }
+
+public int openCount(long inode) { return Objects.requireNonNull(running).server.opens().openCount(inode); }
+
+public boolean exists(long inode) {
     return namespace.attributes(inode) instanceof Result.Ok<?>;
   }
 

@@ -17,7 +17,9 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -399,11 +401,22 @@ public void unsyncedDataDropped() { eventScheduler.lost(); } }
       return Optional.empty();
     }
     try {
-      MemorySegment scratch = MemorySegment.ofArray(new byte[length]);
-      MemorySegment found = objects.content().locate(object, 0, length).read(scratch);
-      return Optional.of(found.toArray(ValueLayout.JAVA_BYTE));
-    } catch (ObjectStoreException e) {
+      return Optional.of(read(objects, object, length));
+} catch (ObjectStoreException e) {
       return Optional.empty();
     }
   }
+
+/** Returns by object the data of an unreplicated file that no power loss can take. */
+public Map<Long, byte[]> durableContent(FileId file, List<Long> objects, int length) {
+try {
+FileDataHandle durable = ((SimOsdStorage.Unreplicated) store).store().openDurable(file);
+Map<Long, byte[]> found = new HashMap<>();
+for (long object : objects) { found.put(object, read(durable, object, length)); }
+return found;
+} catch (IOException | ObjectStoreException e) { throw new AssertionError("the synced state cannot be read", e); } }
+
+private static byte[] read(FileDataHandle file, long object, int length) throws ObjectStoreException {
+MemorySegment scratch = MemorySegment.ofArray(new byte[length]);
+return file.content().locate(object, 0, length).read(scratch).toArray(ValueLayout.JAVA_BYTE); }
 }

@@ -78,7 +78,8 @@ final class SingleClientFileModel {
   }
 
   /** Checks that the durable state includes all changes that had succeeded when the flush began. */
-  void check(FakeSingleFileCluster cluster, long flushBegun) {
+  void check(ClusterSimDriver sim, long flushBegun) {
+byte[] durable = sim.durableContent(UNITS * UNIT);
     for (int unit = 0; unit < UNITS; unit++) {
       int u = unit;
       List<Byte> allowed = new ArrayList<>();
@@ -92,15 +93,11 @@ final class SingleClientFileModel {
           allowed.add(c.value);
         }
       }
-      assertThat(allowed)
-          .as("unit %d", u)
-          .contains(cluster.durableAt((long) unit * UNIT))
-          .contains(cluster.durableAt((long) unit * UNIT + UNIT - 1));
-    }
-    checkSize(cluster.durableSize(), flushBegun);
-  }
+      List<Byte> found = List.of(durable[unit * UNIT], durable[unit * UNIT + UNIT - 1]);
+if (!allowed.containsAll(found)) { throw new AssertionError("unit " + unit + " has " + found + ", not one of " + allowed); } }
+checkSize(sim.cluster.mrc.durableSize(sim.inode), flushBegun); }
 
-  private void checkSize(long size, long flushBegun) {
+private void checkSize(long size, long flushBegun) {
     List<Change> truncates =
         changes.stream().filter(c -> c.truncate && c.isSettledBefore(flushBegun)).toList();
     long min = 0;
