@@ -11,7 +11,6 @@ import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -71,25 +70,8 @@ final class FileLockCoordinator {
       PartitionOpenCounts openCounts,
       LockSessionTracker sessions,
       ReopenGracePeriod grace,
-      LongPredicate entityMayCountOpens) {
-    this(
-        partition,
-        markers,
-        openCounts,
-        sessions,
-        grace,
-        entityMayCountOpens,
-        EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
-  }
-
-  FileLockCoordinator(
-      PartitionId partition,
-      Function<LongPredicate, LockMarkers> markers,
-      PartitionOpenCounts openCounts,
-      LockSessionTracker sessions,
-      ReopenGracePeriod grace,
       LongPredicate entityMayCountOpens,
-      Set<SharedLockArbiter.LockSafetyRule> rules) {
+Set<SharedLockArbiter.LockSafetyRule> rules) {
     this.partition = partition;
     this.openCounts = openCounts;
     this.sessions = sessions;

@@ -91,7 +91,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
       PartitionContext context,
       Clock clock,
       Consumer<QueuedChange<?>> changes,
-      Consumer<VolumeCommand.Asked> retry) {
+      Consumer<VolumeCommand.Asked> retry, Set<SharedLockArbiter.LockSafetyRule> lockRules) {
     this.partition = partition;
     this.settings = settings;
     this.namespace = namespace;
@@ -113,7 +113,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
             openCounts,
             clientSessionTable,
             grace,
-            this::entityMayCountOpens);
+            this::entityMayCountOpens, lockRules);
   }
 
   // ---- sessions

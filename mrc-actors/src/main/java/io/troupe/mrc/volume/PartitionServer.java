@@ -89,7 +89,7 @@ final class PartitionServer {
         incarnation,
         context,
         disk,
-        EnumSet.allOf(DelegationSafetyRule.class));
+        EnumSet.allOf(DelegationSafetyRule.class), EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
   }
 
   PartitionServer(
@@ -103,7 +103,7 @@ final class PartitionServer {
       Incarnation incarnation,
       PartitionContext context,
       ChangeBatcher.CommitSink disk,
-      Set<DelegationSafetyRule> rules) {
+      Set<DelegationSafetyRule> rules, Set<SharedLockArbiter.LockSafetyRule> lockRules) {
     this.partition = partition;
     this.clock = clock;
     this.namespace = new NamespaceReader(partition, records);
@@ -121,7 +121,7 @@ final class PartitionServer {
             context,
             clock,
             this::change,
-            this::answer);
+            this::answer, lockRules);
     this.crossPartitionHandler =
         new CrossPartitionHandler(
             partition,

@@ -15,6 +15,7 @@ import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -44,7 +45,7 @@ final class SharedLockArbiterTest {
             opens,
             new NoDurableSessionsStub(),
             grace,
-            inode -> false);
+            inode -> false, EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
   }
 
   private static final class InMemoryLockMarkers implements FileLockCoordinator.LockMarkers {

@@ -41,9 +41,9 @@ abstract class SimPartitionProcess implements PartitionContext, ChangeBatcher.Co
   static final XLocSet XLOCS = new XLocSet(1, List.of(new ReplicaLocation(new StripingPolicy(4096, 1), List.of(new OsdId(new UUID(9, 9))))));
 
   /** The configuration of a partition. */
-  record Setup(PartitionId id, MrcSettings settings, FilePlacement files, DirectoryPlacement directories, Set<DelegationSafetyRule> rules) {
+  record Setup(PartitionId id, MrcSettings settings, FilePlacement files, DirectoryPlacement directories, Set<DelegationSafetyRule> rules, Set<SharedLockArbiter.LockSafetyRule> lockRules) {
     static Setup withoutOsds(PartitionId id, int maxBatch, DirectoryPlacement directories) {
-      return new Setup(id, mrcSettings(maxBatch, 100, Duration.ofSeconds(30)), (inode, replicas) -> Result.ok(XLOCS), directories, EnumSet.allOf(DelegationSafetyRule.class));
+      return new Setup(id, mrcSettings(maxBatch, 100, Duration.ofSeconds(30)), (inode, replicas) -> Result.ok(XLOCS), directories, EnumSet.allOf(DelegationSafetyRule.class), EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
     }
   }
 
@@ -63,7 +63,7 @@ abstract class SimPartitionProcess implements PartitionContext, ChangeBatcher.Co
   SimPartitionProcess(SimEventLoop loop, Setup setup, MetadataRecords records, PartitionLeadership leadership, Clock clock, Incarnation incarnation) {
     this.loop = loop;
     this.incarnation = incarnation;
-    this.server = new PartitionServer(setup.id(), setup.settings(), records, setup.files(), setup.directories(), leadership, clock, incarnation, this, this, setup.rules());
+    this.server = new PartitionServer(setup.id(), setup.settings(), records, setup.files(), setup.directories(), leadership, clock, incarnation, this, this, setup.rules(), setup.lockRules());
   }
 
   static MrcSettings mrcSettings(int maxBatch, int maxOpens, Duration claimTimeout) {

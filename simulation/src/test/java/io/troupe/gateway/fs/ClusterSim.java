@@ -126,6 +126,7 @@ this.settings = settings;
     this.view = viewOf(policy);
     this.mrc = new SimMrc(events, policy, (i, copies) -> place(i, striping), rules.ofMrc(), this);
     mrc.setProtocol(settings.protocol());
+mrc.disableLockRule(rules.disabled());
 this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-1"));
     this.directory =
         mrc.prepare(n -> n.makeDirectory(FileId.ROOT_INODE, Name.of("small"), 0755, Caller.ROOT))

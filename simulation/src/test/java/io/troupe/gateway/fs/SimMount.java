@@ -81,7 +81,7 @@ final class SimMount implements OuterCache {
   /** The process that is taking over from a dead server. */
   private @Nullable Client successor;
 
-  private int processes;
+  private int sessions;
   private int boots;
   private int kills;
   private long ownChanges;
@@ -99,10 +99,8 @@ final class SimMount implements OuterCache {
   /** One process of the client. */
   private final class Client {
     final SimClientTransport ports = new SimClientTransport(cluster, link);
-    final ActorRef<SessionEvent> session =
-        SimActorRefs.session(
-            "mount-" + number + "-" + ++processes,
-            event -> ports.receive(() -> onSessionEvent(event)));
+ActorRef<SessionEvent> session = newSession();
+final List<ActorRef<SessionEvent>> replacedSessions = new ArrayList<>();
     final DelegationClientSetup holder =
         new DelegationClientSetup(
             events.random.nextLong() | 1, cluster.rules.ofHolders(), cluster.rules.ofWriteBack());
@@ -140,13 +138,16 @@ Retry retry = new Retry(ports, settings.dataTimeout(), settings.slowOsdTimeout()
       ports.after(REPORT_INTERVAL, this::report);
     }
 
-    private void onSessionEvent(SessionEvent event) {
+    private ActorRef<SessionEvent> newSession() { return SimActorRefs.session("mount-" + number + "-" + ++sessions, event -> ports.receive(() -> onSessionEvent(event))); }
+
+private void onSessionEvent(SessionEvent event) {
       events.trace(SimMount.this, "hears", event);
       fs.heard(event);
     }
 
     private void report() {
       fs.report();
+if (!replacedSessions.isEmpty() && fs.hasToldOpens()) { replacedSessions.forEach(cluster.mrc::sessionStopped); replacedSessions.clear(); }
       ports.after(REPORT_INTERVAL, this::report);
     }
 
@@ -341,6 +342,9 @@ boolean isServing() {
   }
 
   // ---- faults
+
+/** Switches to a new session, as after an eviction by a node without durable sessions. */
+void replaceSession() { server.replacedSessions.add(server.session); server.session = server.newSession(); server.fs.continueAs(server.session); }
 
   /** Sending a request to the MRC throws until then. */
   void throwUntil(long nanos) {

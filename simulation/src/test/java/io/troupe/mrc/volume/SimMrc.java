@@ -34,6 +34,7 @@ import io.troupe.mrc.placement.FilePlacement;
 import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -45,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -89,7 +91,8 @@ public final class SimMrc {
   private final VolumePolicy policy;
   private final FilePlacement placement;
   private final Set<DelegationSafetyRule> rules;
-  private final Cluster cluster;
+  private final Set<SharedLockArbiter.LockSafetyRule> lockRules = EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class);
+private final Cluster cluster;
 private final SimMetadataDisk disk = new SimMetadataDisk();
   private final Set<ActorRef<SessionEvent>> deadSessions = new HashSet<>();
   final NamespaceReader namespace = new NamespaceReader(PARTITION, disk.records);
@@ -134,6 +137,11 @@ private static MrcSettings settings(Duration claimTimeout) { return SimPartition
 
   /** Applies from the next start on. */
 public void setProtocol(int number) { protocol = number; }
+
+public static Stream<String> lockRuleNames() { return Stream.of(SharedLockArbiter.LockSafetyRule.values()).map(Enum::name); }
+
+/** Ignores a name that is not that of a lock rule. */
+public void disableLockRule(String name) { lockRules.removeIf(rule -> rule.name().equals(name)); }
 
 /** Sets how long the timer of the delegations really takes. */
   public void setTickDelay(Duration delay) {
@@ -226,7 +234,10 @@ public boolean exists(long inode) {
     }
   }
 
-  // ---- faults
+  /** A client has stopped its session's actor, which the MRC notices at once. */
+public void sessionStopped(ActorRef<SessionEvent> session) { deadSessions.add(session); if (running != null && running.watched.remove(session)) { running.server.opens().forget(session); } }
+
+// ---- faults
 
   public boolean isRunning() {
     return running != null;
@@ -269,7 +280,7 @@ return survivors < unsynced; }
     private final Set<ActorRef<SessionEvent>> watched = new HashSet<>();
     private List<RecordChange> inFlight = List.of();
 
-    MrcProcess() { super(events, new Setup(PARTITION, settings, placement, DirectoryPlacement.WITH_PARENT, rules), disk.records); }
+    MrcProcess() { super(events, new Setup(PARTITION, settings, placement, DirectoryPlacement.WITH_PARENT, rules, lockRules), disk.records); }
 
 void begin() {
       server.applyPolicy(policy, protocol);
