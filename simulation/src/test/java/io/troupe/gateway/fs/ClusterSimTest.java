@@ -32,7 +32,7 @@ final class ClusterSimTest {
     }
   }
 
-  /** The simulators of the parts also detect the rules whose faults need rarer interleavings. */
+  /** Other workloads and simulators detect the rules whose faults need rarer interleavings. */
   @LongTest
   @ParameterizedTest
   @CsvSource({
