@@ -112,11 +112,10 @@ final class QuotaSim {
                   .orThrow())
           .isTrue();
     }
-    cluster.faultsEnd = cluster.now + FAULTS_MILLIS;
+    cluster.injectFaultsFor(FAULTS_MILLIS);
     busy = WRITERS;
     IntStream.range(0, WRITERS).forEach(i -> new Writer(directories.get(i), files.get(i)).next());
-    cluster.faults();
-    cluster.runUntil(() -> busy == 0 && cluster.now > cluster.faultsEnd + EXPIRY_MILLIS);
+    cluster.runUntil(() -> busy == 0 && cluster.now() > cluster.faultsEnd + EXPIRY_MILLIS);
 
     if (random.nextBoolean() && used().files() < LIMIT.files()) {
       chownRemainingBytes(cluster.any(directories), files);
@@ -147,8 +146,8 @@ final class QuotaSim {
       cluster.<Done>askAndWait(gift, VolumeCommand.Sync::new).orThrow();
       cluster.node(gift).losePower();
     }
-    long settled = cluster.now + 1_000;
-    cluster.runUntil(() -> cluster.now > settled);
+    long settled = cluster.now() + 1_000;
+    cluster.runUntil(() -> cluster.now() > settled);
     files.forEach(file -> assertOverQuota(truncate(file, size(file) + 1)));
   }
 
@@ -190,7 +189,7 @@ final class QuotaSim {
     Amount all = Amount.NONE;
     for (SimPartitionedVolume.Node node : cluster.nodes) {
       Amount here =
-          node.records.table(NamespaceTable.INODE).keySet().stream()
+          node.disk.records.table(NamespaceTable.INODE).keySet().stream()
               .map(key -> node.namespace().attributes(ByteBuffer.wrap(key).getLong(16)).orThrow())
               .filter(a -> a.uid() == USER.uid())
               .map(a -> new Amount(node.namespace().quotas().chargedBytes(a), 1))
@@ -216,7 +215,7 @@ final class QuotaSim {
     }
 
     void next() {
-      if (cluster.now > cluster.faultsEnd) {
+      if (cluster.now() > cluster.faultsEnd) {
         busy--;
       } else {
         cluster.after(random.nextInt(30), this::step);
@@ -298,7 +297,7 @@ final class QuotaSim {
                   FileType.REGULAR.bits(),
                   0,
                   USER,
-                  Optional.of(SimPartitionedVolume.XLOCS),
+                  Optional.of(SimPartitionProcess.XLOCS),
                   Optional.empty()),
               new Deferred.Vouch(at, new VolumeCommand.Writer(inode, id, 1), bytes),
               new Deferred.ReportSize(at, inode, 0, random.nextLong(bytes + 1), at, false));

@@ -14,7 +14,7 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.mrc.volume.ContendedMetadataModel;
-import io.troupe.simulation.SimEventLoop;
+import io.troupe.testkit.SimEventLoop;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -160,7 +160,7 @@ final class CheckedSystemCalls {
         (Result<Integer> result) -> {
           Arrays.fill(bytes, (byte) -1); // the kernel reuses its buffer
           // A write returns even if the MRC has not taken its report before the time-out.
-          change.atRisk |= events.nanos() - beganNanos > SimMount.CONTENT_TIMEOUT.toNanos();
+          change.atRisk |= events.nanos() - beganNanos > cluster.settings.dataTimeout().toNanos();
           content.ended(change, result instanceof Result.Ok<Integer>);
           mount.written(handle.number());
           mount.changed(handle.inode());

@@ -2,7 +2,7 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
-import io.troupe.simulation.SimEventLoop;
+import io.troupe.testkit.SimEventLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -38,11 +38,8 @@ record ClusterSimScenario(
     int callsPerFault) {
   static final int OSDS = 3;
 
-  static ClusterSimScenario draw(SimEventLoop events) {
-    return SimScenarioFocus.of(events.seed).narrow(drawFreely(events));
-  }
 
-  private static ClusterSimScenario drawFreely(SimEventLoop events) {
+  static ClusterSimScenario draw(SimEventLoop events) {
     List<SimMount.Kind> mounts = new ArrayList<>(List.of(SimMount.Kind.DEFERRING));
     for (int others = 1 + events.random.nextInt(2); others > 0; others--) {
       mounts.add(events.oneOf(List.of(SimMount.Kind.values())));
@@ -65,7 +62,11 @@ record ClusterSimScenario(
         events.oneIn(2) ? 15 : 50);
   }
 
-  @SafeVarargs
+  /** A cluster without random tasks and faults, for a test that makes its own. */
+static ClusterSimScenario quiet(MetadataDurability durability, int stripeWidth, int sets, long unsyncedMemoryBytes, List<SimMount.Kind> mounts, boolean defersAtOnce) {
+return new ClusterSimScenario(durability, Set.of(), stripeWidth, sets, unsyncedMemoryBytes, mounts, defersAtOnce, false, true, false, false, List.of(), List.of(), 1); }
+
+@SafeVarargs
   private static <T> List<T> some(SimEventLoop events, int percent, T... all) {
     List<T> some = new ArrayList<>();
     for (T one : all) {

@@ -18,8 +18,8 @@ import io.troupe.gateway.succession.Succession;
 import io.troupe.mrc.volume.InMemoryBacklogStore;
 import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.mrc.volume.SimMrc;
-import io.troupe.simulation.SimEventLoop;
-import io.troupe.simulation.SimNetworkLink;
+import io.troupe.testkit.SimEventLoop;
+import io.troupe.testkit.SimNetworkLink;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,8 +46,6 @@ final class SimMount implements OuterCache {
   private static final VolumeId VOLUME = SimMrc.PARTITION.volume();
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
   private static final Duration ATTRIBUTE_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(60);
-  static final Duration CONTENT_TIMEOUT = Duration.ofSeconds(30);
 
   /** The kind of client that runs on the machine. */
   enum Kind {
@@ -86,7 +84,7 @@ final class SimMount implements OuterCache {
   /** The process that is taking over from a dead server. */
   private @Nullable Client successor;
 
-  private int processes;
+  private int sessions;
   private int boots;
   private int kills;
   private long ownChanges;
@@ -104,18 +102,17 @@ final class SimMount implements OuterCache {
   /** One process of the client. */
   private final class Client {
     final SimClientTransport ports = new SimClientTransport(cluster, link);
-    final ActorRef<SessionEvent> session =
-        SimActorRefs.session(
-            "mount-" + number + "-" + ++processes,
-            event -> ports.receive(() -> onSessionEvent(event)));
+ActorRef<SessionEvent> session = newSession();
+final List<ActorRef<SessionEvent>> replacedSessions = new ArrayList<>();
     final DelegationClientSetup holder =
         new DelegationClientSetup(
             events.random.nextLong() | 1, cluster.rules.ofHolders(), cluster.rules.ofWriteBack());
     final VolumeFileSystem fs;
 
     Client() {
-      Retry retry = new Retry(ports, CONTENT_TIMEOUT, Duration.ofMinutes(10));
-      Mrc mrc = new Mrc(ports, new Retry(ports, METADATA_TIMEOUT), MetadataDurability.INTERVAL);
+      ClusterSimSettings settings = cluster.settings;
+Retry retry = new Retry(ports, settings.dataTimeout(), settings.slowOsdTimeout());
+      Mrc mrc = new Mrc(ports, new Retry(ports, settings.metadataTimeout()), MetadataDurability.INTERVAL);
       fs =
           new VolumeFileSystem(
               VOLUME,
@@ -126,7 +123,7 @@ final class SimMount implements OuterCache {
               session,
               events,
               cluster.rules.ofContent(),
-              new WriteMemoryBudget(cluster.scenario.unsyncedMemoryBytes(), CONTENT_TIMEOUT, ports),
+              new WriteMemoryBudget(cluster.scenario.unsyncedMemoryBytes(), settings.dataTimeout(), ports),
               holder);
       if (kind != Kind.CLOSE_TO_OPEN) {
         fs.offerDelegations();
@@ -144,13 +141,16 @@ final class SimMount implements OuterCache {
       ports.after(REPORT_INTERVAL, this::report);
     }
 
-    private void onSessionEvent(SessionEvent event) {
+    private ActorRef<SessionEvent> newSession() { return SimActorRefs.session("mount-" + number + "-" + ++sessions, event -> ports.receive(() -> onSessionEvent(event))); }
+
+private void onSessionEvent(SessionEvent event) {
       events.trace(SimMount.this, "hears", event);
       fs.heard(event);
     }
 
     private void report() {
       fs.report();
+if (!replacedSessions.isEmpty() && fs.hasToldOpens()) { replacedSessions.forEach(cluster.mrc::sessionStopped); replacedSessions.clear(); }
       ports.after(REPORT_INTERVAL, this::report);
     }
 
@@ -166,7 +166,10 @@ final class SimMount implements OuterCache {
     }
   }
 
-  boolean isServing() {
+  /** The client, for a program that runs in its process. */
+VolumeFileSystem fs() { return server.fs; }
+
+boolean isServing() {
     return server.ports.isAlive();
   }
 
@@ -342,6 +345,9 @@ final class SimMount implements OuterCache {
   }
 
   // ---- faults
+
+/** Switches to a new session, as after an eviction by a node without durable sessions. */
+void replaceSession() { server.replacedSessions.add(server.session); server.session = server.newSession(); server.fs.continueAs(server.session); }
 
   /** Sending a request to the MRC throws until then. */
   void throwUntil(long nanos) {

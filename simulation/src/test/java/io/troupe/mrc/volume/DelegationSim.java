@@ -7,18 +7,15 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.delegation.DelegationClientSafetyRule;
+import io.troupe.gateway.fs.SimTimer;
 import io.troupe.gateway.succession.Memo;
-import io.troupe.simulation.SimEventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.UUID;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -47,8 +44,6 @@ final class DelegationSim implements SimMrc.Cluster {
   private static final long ROOT = FileId.ROOT_INODE;
   private static final List<Name> NAMES = List.of(Name.of("a"), Name.of("b"));
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
-  private static final XLocSet XLOCS =
-      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
   private static final int CALLS = 24;
   private static final int DEVICE = FileType.CHARACTER_DEVICE.bits() | 0600;
 
@@ -56,7 +51,7 @@ final class DelegationSim implements SimMrc.Cluster {
 
   private record Size(long size, long began) {}
 
-  private final SimEventLoop events;
+  private final SimTimer events;
   private final SimMrc mrc;
   private final long file;
   private final List<SimCachingMount> mounts = new ArrayList<>();
@@ -77,6 +72,7 @@ final class DelegationSim implements SimMrc.Cluster {
   private final int nameCallPercent;
 
   private final boolean defers;
+  private final boolean cutsOffWithBacklog;
   private boolean lostBacklog;
   private int values;
   private int programs;
@@ -85,14 +81,15 @@ final class DelegationSim implements SimMrc.Cluster {
       long seed,
       Set<io.troupe.mrc.delegation.DelegationSafetyRule> mrcRules,
       Set<DelegationClientSafetyRule> mountRules) {
-    events = new SimEventLoop(seed);
+    events = new SimTimer(new SplittableRandom(seed));
     history = new MountCallHistory(events::moment);
     VolumePolicy policy = new VolumePolicy(STRIPING, 0755, 0, 0);
-    mrc = new SimMrc(events, policy, (inode, replicas) -> Result.ok(XLOCS), mrcRules, this);
+    mrc = new SimMrc(events, policy, (inode, replicas) -> Result.ok(SimPartitionProcess.XLOCS), mrcRules, this);
     file = mrc.prepareFile("file");
     mrc.start();
     nameCallPercent = events.random.nextInt(3) * 45;
     defers = events.oneIn(2);
+    cutsOffWithBacklog = defers && seed % 4 == 0;
     for (int id = 1; id <= 3; id++) {
       mounts.add(new SimCachingMount(id, events, mrc, file, mountRules));
       if (!defers || id == 1 || events.oneIn(3)) {
@@ -135,7 +132,7 @@ final class DelegationSim implements SimMrc.Cluster {
       next(mount, each);
     }
     events.within(3_000, this::fault);
-    if (defers && events.seed % 4 == 0) {
+    if (cutsOffWithBacklog) {
       events.after(Duration.ofSeconds(1), this::cutOffWithBacklog);
     }
     events.runUntil(() -> programs == 0, Duration.ofMinutes(10));
