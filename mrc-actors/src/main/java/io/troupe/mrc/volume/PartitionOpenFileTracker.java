@@ -91,7 +91,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
       PartitionContext context,
       Clock clock,
       Consumer<QueuedChange<?>> changes,
-      Consumer<VolumeCommand.Asked> retry) {
+      Consumer<VolumeCommand.Asked> retry, Set<SharedLockArbiter.LockSafetyRule> lockRules) {
     this.partition = partition;
     this.settings = settings;
     this.namespace = namespace;
@@ -113,7 +113,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
             openCounts,
             clientSessionTable,
             grace,
-            this::entityMayCountOpens);
+            this::entityMayCountOpens, lockRules);
   }
 
   // ---- sessions
@@ -608,4 +608,6 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
   Set<ActorRef<SessionEvent>> openers() {
     return openCounts.openers();
   }
+
+int openCount(long inode) { return openers().stream().mapToInt(session -> openCounts.opens(inode, session)).sum(); }
 }

@@ -8,15 +8,12 @@ import io.troupe.lsm.Store;
 import io.troupe.lsm.group.GroupMemberStorage;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.GroupStore;
-import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.lsm.pekko.PersistenceRanges;
 import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.group.DamagedMemberTracker;
-import io.troupe.sharding.group.GroupCommitRoute;
+import io.troupe.sharding.group.DirStorageKeys;
 import io.troupe.sharding.group.GroupIds;
-import io.troupe.sharding.group.GroupStatus;
-import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.ReplicationGroup;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.group.ReplicationGroupSpec;
@@ -28,22 +25,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
-import org.jspecify.annotations.Nullable;
 
-/**
- * This node's participation in a replicated DIR. It provides both the entity's right to act and the
- * route of its writes, because the two must agree. Thread-safe.
- */
-public final class DirReplicationGroup implements DirLeadership {
+/** This node's participation in the DIR's group. Thread-safe. */
+public final class DirReplicationGroup {
   private static final CellId CELL = new CellId("directory");
 
   /** The keys that the DIR owns in a node's store. */
-  public static final GroupRanges RANGES =
-      new GroupRanges(PersistenceRanges.ofId(DirEntity.PERSISTENCE_ID));
+  public static final GroupRanges RANGES = DirStorageKeys.RANGES;
 
   private final ActorSystem<?> system;
   private final int replicas;
-  private volatile @Nullable ReplicationGroupHandle group;
+  private volatile ReplicationGroup group;
 
   /**
    * Routes the DIR entity's writes to the group. Must run before the entity first starts on this
@@ -52,49 +44,15 @@ public final class DirReplicationGroup implements DirLeadership {
   public DirReplicationGroup(ActorSystem<?> system, int replicas) {
     this.system = system;
     this.replicas = replicas;
+    this.group = replicas > 1 ? ReplicationGroup.ABSENT : ReplicationGroup.SOLE;
     LsmStores.get(system)
         .addRoute(
-            id -> id.equals(DirEntity.PERSISTENCE_ID) ? Optional.of(route()) : Optional.empty());
+            id -> id.equals(DirEntity.PERSISTENCE_ID) ? group.commitRoute() : Optional.empty());
   }
 
-  private CommitRoute route() {
-    ReplicationGroupHandle g = group;
-    return g == null
-        ? GroupCommitRoute.closed("this node is not an active DIR member")
-        : new GroupCommitRoute(g);
-  }
-
-  /** Returns NONE while this node does not participate. */
-  @Override
-  public Mastership mastership() {
-    ReplicationGroupHandle g = group;
-    return g == null ? Mastership.NONE : g.mastership();
-  }
-
-  @Override
-  public GroupStatus group() {
-    ReplicationGroupHandle g = group;
-    return g == null ? GroupStatus.NONE : g.status();
-  }
-
-  @Override
-  public boolean hasSpace() {
-    ReplicationGroupHandle g = group;
-    return g == null || g.hasSpace();
-  }
-
-  @Override
-  public boolean isHandingOverForSpace() {
-    ReplicationGroupHandle g = group;
-    return g != null && g.isHandingOverForSpace();
-  }
-
-  @Override
-  public void moveTo(NodeId node) {
-    ReplicationGroupHandle g = group;
-    if (g != null) {
-      g.moveTo(node, () -> {});
-    }
+  /** The group as this node sees it now. */
+  public ReplicationGroup current() {
+    return group;
   }
 
   /**
@@ -107,6 +65,9 @@ public final class DirReplicationGroup implements DirLeadership {
    */
   public CompletionStage<Done> participate(
       NodeId self, ReplicationGroupHost replicationGroupHost, Runnable onServing) {
+    if (group.isSole()) {
+      throw new IllegalStateException("a DIR with one replica has no log to participate in");
+    }
     Config config = system.settings().config().getConfig("troupe.directory");
     Store store = LsmStores.get(system).store();
     DirMemberListStore members = new DirMemberListStore(store);
@@ -206,9 +167,13 @@ public final class DirReplicationGroup implements DirLeadership {
       return replicationGroupHost
           .join(
               new ReplicationGroupSpec(
-                  GroupIds.DIR, CELL.name(), CELL, startMode, known, RANGES, lease),
+                  GroupIds.DIR, CELL.name(), CELL, startMode, known, DirStorageKeys.RANGES, lease),
               onServing)
-          .thenApply(joined -> group = joined);
+          .thenApply(
+              joined -> {
+                group = joined;
+                return joined;
+              });
     }
 
     @Override
@@ -219,10 +184,10 @@ public final class DirReplicationGroup implements DirLeadership {
     @Override
     public CompletionStage<Boolean> leave(int view) {
       return replicationGroupHost
-          .leave(GroupIds.DIR, RANGES, view)
+          .leave(GroupIds.DIR, DirStorageKeys.RANGES, view)
           .thenApply(
               left -> {
-                group = left ? null : group;
+                group = left ? ReplicationGroup.ABSENT : group;
                 return left;
               });
     }

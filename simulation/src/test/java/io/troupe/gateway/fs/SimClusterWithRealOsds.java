@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -45,8 +46,6 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
   /** The percentage of messages that are slow. */
   int slowPercent;
 
-  /** Some answers are lost together with their connection, which is noticed soon. */
-  boolean losesConnections;
 
   boolean isMrcOffline;
 
@@ -81,7 +80,7 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
           }
         };
     for (OsdId id : ids) {
-      real.add(new SimOsd(id, eventScheduler, sim.random, disabledRule));
+      real.add(new SimOsd(id, eventScheduler, Random.from(sim.random), disabledRule));
     }
   }
 
@@ -134,11 +133,6 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
     sim.after(limit, () -> answer.complete(Result.failed(Errno.ETIMEDOUT, "nobody answers")));
     CompletableFuture<Result<T>> serverReply = new CompletableFuture<>();
     boolean answerLost = happens(lossPercent);
-    if (answerLost && losesConnections && sim.random.nextBoolean()) {
-      sim.after(
-          Duration.ofMillis(sim.random.nextInt(MAX_DELAY_MILLIS)),
-          () -> answer.complete(Result.failed(Errno.ETIMEDOUT, "the connection is gone")));
-    }
     var unused =
         serverReply.thenAccept(
             result -> {
