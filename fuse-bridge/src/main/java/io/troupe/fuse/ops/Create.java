@@ -54,7 +54,7 @@ final class Create implements FuseOperation {
       opened =
           opened.thenCompose(
               // the idempotency record belongs to the create
-              file -> Memo.NONE.during(() -> truncated(file)));
+              file -> Memo.NONE.by(r.uid()).during(() -> truncated(file)));
     }
     // A new file keeps the requested mode, including setuid and setgid.
     if (truncates

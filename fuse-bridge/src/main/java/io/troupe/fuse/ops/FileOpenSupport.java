@@ -31,8 +31,8 @@ final class FileOpenSupport {
       case Result.Ok<OpenedFile>(OpenedFile f)
           when FuseRequestArguments.isPrivileged(f.attributes().mode()) ->
           session
-              .fs()
-              .setAttributes(f.attributes().inode(), caller.privilegeChange(f.attributes()))
+              .setAttributesAs(
+                  caller.uid(), f.attributes().inode(), caller.privilegeChange(f.attributes()))
               .thenCompose(changed -> openedAs(f, changed));
       case Result.Ok<OpenedFile> done -> CompletableFuture.completedFuture(done);
       case Result.Failed<OpenedFile> failed -> CompletableFuture.completedFuture(failed);

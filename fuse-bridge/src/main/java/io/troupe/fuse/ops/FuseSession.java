@@ -4,10 +4,12 @@ import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.volume.AttributeChange;
 import io.troupe.fuse.cache.KernelCache;
 import io.troupe.fuse.transport.KernelNotifier;
 import io.troupe.fuse.transport.PageCacheInvalidator;
 import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.gateway.succession.Memo;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -157,6 +159,14 @@ final class FuseSession {
   CompletionStage<Result<Attributes>> changed(CompletionStage<Result<Attributes>> change) {
     return AsyncResults.then(
         change, a -> kernel.sizes().changed(a).thenApply(none -> Result.ok(a)));
+  }
+
+  /**
+   * Changes attributes as an additional step of a request. The step names the requesting user, but
+   * leaves the request's idempotency record to the main operation.
+   */
+  CompletionStage<Result<Attributes>> setAttributesAs(int uid, long inode, AttributeChange change) {
+    return Memo.NONE.by(uid).during(() -> fs.setAttributes(inode, change));
   }
 
   AppendSequencer appends() {

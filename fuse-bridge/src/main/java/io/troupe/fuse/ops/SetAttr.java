@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -67,9 +68,10 @@ final class SetAttr implements FuseOperation {
           truncate(r, SetAttrIn.size(m, body), (valid & SetAttrIn.HANDLE) != 0);
       if ((valid & CHANGES) != 0) {
         AttributeChange change = change(m, body, valid, clearsSetGid);
-        truncated = truncated.thenCompose(done -> thenChange(done, inode, change));
+        truncated =
+            AsyncResults.then(truncated, a -> session.setAttributesAs(caller.uid(), inode, change));
       } else if (killsPrivileges) {
-        truncated = truncated.thenCompose(done -> clearPrivileges(done, caller));
+        truncated = AsyncResults.then(truncated, a -> clearPrivileges(a, caller));
       }
       return truncated;
     }
@@ -83,11 +85,7 @@ final class SetAttr implements FuseOperation {
                   session.removed().withFallback(inode, changed, kept -> change(kept, change)));
     }
     // chown(2) with both ids -1 still clears setuid and setgid.
-    Memo memo = Memo.ofCall();
-    return session
-        .fs()
-        .getAttributes(inode)
-        .thenCompose(found -> memo.during(() -> clearPrivileges(found, caller)))
+    return AsyncResults.then(session.fs().getAttributes(inode), a -> clearPrivileges(a, caller))
         .thenApply(found -> session.removed().withFallback(inode, found, Result::ok));
   }
 
@@ -117,24 +115,12 @@ final class SetAttr implements FuseOperation {
                     : memo.during(() -> session.fs().truncate(inode, size)));
   }
 
-  private CompletionStage<Result<Attributes>> thenChange(
-      Result<Attributes> before, long inode, AttributeChange change) {
-    return switch (before) {
-      case Result.Ok<Attributes> done -> session.fs().setAttributes(inode, change);
-      case Result.Failed<Attributes> failed -> CompletableFuture.completedFuture(failed);
-    };
-  }
-
   /** Clears setuid and setgid. Sends a second change only if they are set. */
   private CompletionStage<Result<Attributes>> clearPrivileges(
-      Result<Attributes> before, SetGidClearingPolicy caller) {
-    return switch (before) {
-      case Result.Ok<Attributes>(Attributes a) when FuseRequestArguments.isPrivileged(a.mode()) ->
-          session.fs().setAttributes(a.inode(), caller.privilegeChange(a));
-      case Result.Ok<Attributes> done -> CompletableFuture.completedFuture(done);
-      case Result.Failed<Attributes>(Errno errno, String detail) ->
-          CompletableFuture.completedFuture(Result.failed(errno, detail));
-    };
+      Attributes a, SetGidClearingPolicy caller) {
+    return FuseRequestArguments.isPrivileged(a.mode())
+        ? session.setAttributesAs(caller.uid(), a.inode(), caller.privilegeChange(a))
+        : AsyncResults.ok(a);
   }
 
   private AttributeChange change(MemorySegment m, long body, int valid, boolean clearsSetGid) {

@@ -53,11 +53,12 @@ final class SetXattr implements FuseOperation {
             && init.hasNegotiated(InitFlags.SETXATTR_EXT)
             && XattrIn.killsSetGid(r.memory(), r.body());
     r.replyWhenDone(
-        kills ? set.thenCompose(done -> withoutSetGid(inode, done)) : set, FuseReplyWriter.DONE);
+        kills ? set.thenCompose(done -> withoutSetGid(r.uid(), inode, done)) : set,
+        FuseReplyWriter.DONE);
   }
 
   /** Clears setgid after a caller outside the file's group has set its ACL. */
-  private CompletionStage<Result<Done>> withoutSetGid(long inode, Result<Done> set) {
+  private CompletionStage<Result<Done>> withoutSetGid(int uid, long inode, Result<Done> set) {
     return set instanceof Result.Failed<Done>
         ? CompletableFuture.completedFuture(set)
         : session
@@ -67,7 +68,7 @@ final class SetXattr implements FuseOperation {
                 found ->
                     found instanceof Result.Ok<Attributes>(Attributes a)
                             && FuseRequestArguments.hasSetGid(a)
-                        ? session.fs().setAttributes(inode, FuseRequestArguments.withoutSetGid(a))
+                        ? session.setAttributesAs(uid, inode, FuseRequestArguments.withoutSetGid(a))
                         : CompletableFuture.completedFuture(found))
             .thenApply(changed -> changed.map(a -> Done.DONE));
   }

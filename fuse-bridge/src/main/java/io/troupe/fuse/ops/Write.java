@@ -40,7 +40,7 @@ final class Write implements FuseOperation {
             && session.attributes().last(inode).filter(a -> clearsSetGid(r, a)).isPresent();
     Memo memo = Memo.ofCall();
     Supplier<CompletionStage<Result<Long>>> write =
-        () -> withoutSetGid(r, memo, clearsSetGid, () -> store(r, memo, source, killsPrivileges));
+        () -> withoutSetGid(r, clearsSetGid, () -> store(r, memo, source, killsPrivileges));
     boolean isDirect = WriteIn.bypassesCache(m, r.body()) && session.handles().isDirect(handle);
     r.replyWhenDone(
         isDirect ? direct.run(r, write) : session.kernel().pages().trackWrite(inode, write),
@@ -81,15 +81,13 @@ final class Write implements FuseOperation {
    * itself.
    */
   private <T> CompletionStage<Result<T>> withoutSetGid(
-      FuseRequest r, Memo memo, boolean clearsSetGid, Supplier<CompletionStage<Result<T>>> write) {
+      FuseRequest r, boolean clearsSetGid, Supplier<CompletionStage<Result<T>>> write) {
     if (!clearsSetGid) {
       return write.get();
     }
-    // The request's idempotency record belongs to the append.
     AttributeChange change = AttributeChange.NONE.withClearSetGid();
     return AsyncResults.then(
-        memo.blank().during(() -> session.fs().setAttributes(r.nodeId(), change)),
-        a -> write.get());
+        session.setAttributesAs(r.uid(), r.nodeId(), change), a -> write.get());
   }
 
   private void reply(FuseRequest r, long at, boolean isDirect, boolean clearsSetGid) {

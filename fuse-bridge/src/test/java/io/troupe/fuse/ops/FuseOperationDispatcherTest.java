@@ -2,6 +2,8 @@ package io.troupe.fuse.ops;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.access.AsyncResults;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -22,6 +24,7 @@ import io.troupe.fuse.protocol.InvalInodeOut;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.fuse.protocol.OpenOut;
 import io.troupe.fuse.protocol.SetAttrIn;
+import io.troupe.fuse.transport.FuseRequestHandler;
 import io.troupe.gateway.succession.Memo;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -30,11 +33,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the operations with encoded FUSE requests and a fake kernel. */
 @Timeout(30)
@@ -54,8 +60,9 @@ class FuseOperationDispatcherTest {
   private final FileSystemInterceptor calls =
       new FileSystemInterceptor(memory, (m, a) -> Optional.empty());
   private Instant now = NOW;
+  private CompletableFuture<Void> handlerReturned = new CompletableFuture<>();
   private final FuseOperationDispatcher fuseOperationDispatcher =
-      new FuseOperationDispatcher(calls.fs(), CACHING, () -> now);
+      new FuseOperationDispatcher(calls.fs(), CACHING, () -> now, true);
   private FakeFuseKernel kernel = new FakeFuseKernel(fuseOperationDispatcher);
 
   @AfterEach
@@ -63,7 +70,7 @@ class FuseOperationDispatcherTest {
     kernel.close();
   }
 
-  private void serve(FuseOperationDispatcher other) {
+  private void serve(FuseRequestHandler other) {
     kernel.close();
     kernel = new FakeFuseKernel(other);
   }
@@ -95,7 +102,7 @@ class FuseOperationDispatcherTest {
                           memory.create(1, (Name) a[1], 0644, nobody, (Boolean) a[4], false));
                   default -> Optional.empty();
                 });
-    serve(new FuseOperationDispatcher(mapped.fs(), CACHING, () -> now));
+    serve(new FuseOperationDispatcher(mapped.fs(), CACHING, () -> now, true));
 
     assertThat(kernel.call(FuseOpcode.CREATE, 1, 1, 0644, 0, 0, "f").error()).isZero();
     assertThat(kernel.call(FuseOpcode.CREATE, 1, 1, 0644, 0, 0, "f").error())
@@ -185,7 +192,8 @@ class FuseOperationDispatcherTest {
         new FuseOperationDispatcher(
             memory,
             new KernelCachePolicy(SECOND, SECOND, new KernelCacheTimeout(3, 0), true, true),
-            () -> NOW));
+            () -> NOW,
+            true));
     file("there", 0644);
 
     FakeFuseKernel.Reply absent = kernel.call(FuseOpcode.LOOKUP, 1, "none");
@@ -303,32 +311,93 @@ class FuseOperationDispatcherTest {
     }
   }
 
-  @Test
-  void anAppendClearsSetGidAsTheWritingUser() {
-    CompletableFuture<OptionalInt> uid = new CompletableFuture<>();
+  /**
+   * Records each change with its user. As in a real file system, the first step of a request
+   * completes after the handler has returned.
+   */
+  private List<String> recordChanges() {
+    List<String> changes = new CopyOnWriteArrayList<>();
     FileSystemInterceptor observed =
         new FileSystemInterceptor(
             memory,
             (method, a) -> {
-              if (method.equals("setAttributes")) {
-                uid.complete(Memo.ofCall().uid());
+              if (method.equals("setAttributes") || method.equals("truncate")) {
+                changes.add(method + " by " + Memo.ofCall().uid().orElse(-1));
               }
-              return Optional.empty();
+              return switch (method) {
+                case "truncate" -> delayed(memory.truncate((Long) a[0], (Long) a[1]));
+                case "setXattr" -> delayed(AsyncResults.ok(Done.DONE));
+                default -> Optional.empty();
+              };
             });
-    serve(new FuseOperationDispatcher(observed.fs(), CACHING, () -> now));
+    FuseOperationDispatcher dispatcher =
+        new FuseOperationDispatcher(observed.fs(), CACHING, () -> now, true);
+    serve(
+        request -> {
+          handlerReturned = new CompletableFuture<>();
+          dispatcher.handle(request);
+          handlerReturned.complete(null);
+        });
+    return changes;
+  }
+
+  private Optional<Object> delayed(CompletionStage<?> result) {
+    return Optional.of(handlerReturned.thenCompose(none -> result));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, O_APPEND})
+  void writeClearsSetGidAsTheCaller(int flags) {
+    List<String> changes = recordChanges();
     long inode = file("f", 02644).inode();
     kernel.call(FuseOpcode.GETATTR, inode, new byte[16]);
     long handle = memory.open(inode, false).toCompletableFuture().join().orThrow().handle();
 
-    kernel.send(FuseOpcode.WRITE, inode, handle, 0L, 1, KILL_SUIDGID, 0L, O_APPEND, 0, new byte[1]);
+    kernel.send(FuseOpcode.WRITE, inode, handle, 0L, 1, KILL_SUIDGID, 0L, flags, 0, new byte[1]);
 
     assertThat(kernel.reply().error()).isEqualTo(InvalInodeOut.CODE);
     assertThat(kernel.reply().error()).isZero();
-    assertThat(uid).isCompletedWithValue(OptionalInt.of(1000));
+    assertThat(changes).containsExactly("setAttributes by 1000");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {SetAttrIn.KILL_SUIDGID, SetAttrIn.MODE})
+  void truncateChangesTheModeAsTheCaller(int change) {
+    List<String> changes = recordChanges();
+
+    assertThat(setAttr(file("f", 04777).inode(), SetAttrIn.SIZE | change, 0).error()).isZero();
+
+    assertThat(changes).containsExactly("truncate by 1000", "setAttributes by 1000");
+  }
+
+  @Test
+  void createTruncatesAnExistingFileAsTheCaller() {
+    List<String> changes = recordChanges();
+    long inode = file("f", 04755).inode();
+    memory.setAttributes(inode, AttributeChange.NONE.withUid(1000));
+    memory.truncate(inode, 1);
+
+    assertThat(kernel.call(FuseOpcode.CREATE, 1, 01 | 01000, 0644, 0, 1, "f").error()).isZero();
+
+    assertThat(changes).containsExactly("truncate by 1000", "setAttributes by 1000");
+  }
+
+  @Test
+  void settingAnAclClearsSetGidAsTheCaller() {
+    List<String> changes = recordChanges();
+    init(7, 45, InitFlags.SETXATTR_EXT);
+    long inode = file("f", 02755).inode();
+
+    FakeFuseKernel.Reply r =
+        kernel.call(FuseOpcode.SETXATTR, inode, 0, 0, 1, 0, "system.posix_acl_access");
+
+    assertThat(r.error()).isZero();
+    assertThat(changes).containsExactly("setAttributes by 1000");
   }
 
   @Test
   void truncatingOpenClearsSetuid() {
+    List<String> changes = recordChanges();
     long privileged = file("privileged", 04755).inode();
 
     kernel.send(FuseOpcode.OPEN, privileged, 01 | 01000, 1);
@@ -337,6 +406,7 @@ class FuseOperationDispatcherTest {
 
     FakeFuseKernel.Reply r = kernel.call(FuseOpcode.GETATTR, privileged, new byte[16]);
     assertThat(AttrOut.attributes(r.body(), 0).mode()).isEqualTo(0100755);
+    assertThat(changes).containsExactly("truncate by 1000", "setAttributes by 1000");
   }
 
   @Test
@@ -574,7 +644,8 @@ class FuseOperationDispatcherTest {
                     (m, a) -> m.equals("getAttributes") ? Optional.of(later) : Optional.empty())
                 .fs(),
             CACHING,
-            () -> NOW));
+            () -> NOW,
+            true));
     kernel.send(FuseOpcode.GETATTR, 1, new byte[16]);
     assertThat(kernel.call(FuseOpcode.LOOKUP, 1, "none").error()).isEqualTo(-Errno.ENOENT.code());
 
@@ -602,7 +673,8 @@ class FuseOperationDispatcherTest {
                         })
                 .fs(),
             CACHING,
-            () -> NOW));
+            () -> NOW,
+            true));
 
     assertThat(kernel.call(FuseOpcode.GETATTR, 1, new byte[16]).error())
         .isEqualTo(-Errno.EIO.code());
