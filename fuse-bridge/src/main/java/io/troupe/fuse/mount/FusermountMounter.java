@@ -4,7 +4,6 @@ import io.troupe.fuse.libc.MountHelperRunner;
 import io.troupe.fuse.transport.FuseDeviceChannel;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,10 +21,6 @@ final class FusermountMounter implements Mounter {
 
   @Override
   public FuseDeviceChannel mount(Path directory, MountOptions options) throws IOException {
-    if (!Files.exists(Path.of(FuseDeviceChannel.DEVICE))) {
-      throw new MountException(
-          "cannot mount on " + directory + ": " + FuseDeviceChannel.DEVICE + " is missing");
-    }
     String list =
         "fsname="
             // Comma and backslash would end the option.

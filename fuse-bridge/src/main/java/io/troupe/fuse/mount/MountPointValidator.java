@@ -1,6 +1,7 @@
 package io.troupe.fuse.mount;
 
 import io.troupe.fuse.libc.MountSyscalls;
+import io.troupe.fuse.transport.FuseDeviceChannel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -26,6 +27,7 @@ public final class MountPointValidator {
    * contents. A stale Troupe mount is detached first.
    *
    * @throws MountException if it is missing or not a directory, or a live volume is mounted there
+   * @throws IOException if this user cannot open the FUSE device
    */
   public static Path prepare(Path directory, Mounter mounter) throws IOException {
     Path path = withoutLinks(directory);
@@ -55,6 +57,8 @@ public final class MountPointValidator {
     if (!Files.isDirectory(path)) {
       throw new MountException("cannot mount on " + path + ": it is not a directory");
     }
+    // fusermount3 also opens the device with this user's permissions.
+    FuseDeviceChannel.open().close();
     return path;
   }
 

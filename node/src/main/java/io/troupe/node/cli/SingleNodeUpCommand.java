@@ -4,14 +4,10 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.fuse.FuseMount;
-import io.troupe.fuse.FuseSettings;
-import io.troupe.fuse.transport.FuseDeviceChannel;
 import io.troupe.node.config.SettingsSection;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
-import io.troupe.node.runtime.ProcessUser;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
@@ -69,9 +65,8 @@ final class SingleNodeUpCommand implements Callable<Integer> {
             data == null ? defaultData() : data,
             List.of(),
             TroupeCommand.of(parent).load(overrides));
-    FuseMount.check(mount);
     SettingsSection.MOUNT.check(options.config());
-    checkDevice(FuseSettings.parse(options.config().getConfig("troupe.fuse"), volume));
+    FuseMount.check(mount);
     try (ForegroundNode node = ForegroundNode.of(NodeRuntime.start(options))) {
       node.runtime().makeVolumeIfMissing(volume);
       MountOption.warnIfNotEmpty(mount);
@@ -84,17 +79,6 @@ final class SingleNodeUpCommand implements Callable<Integer> {
       node.awaitEnd();
     }
     return 0;
-  }
-
-  /**
-   * Fails as the mount would if the FUSE device is unusable. An ordinary user gets the first
-   * descriptor from fusermount3, but this process opens the device for each further thread.
-   */
-  private static void checkDevice(FuseSettings settings) throws IOException {
-    boolean opensDevice = ProcessUser.current().uid() == 0 || settings.threads() > 1;
-    if (opensDevice || !Files.exists(Path.of(FuseDeviceChannel.DEVICE))) {
-      FuseDeviceChannel.open().close();
-    }
   }
 
   static Path defaultData() {

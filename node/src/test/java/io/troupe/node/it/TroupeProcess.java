@@ -106,7 +106,8 @@ final class TroupeProcess implements AutoCloseable {
         "FAKETIME_FORCE_MONOTONIC_FIX=0");
   }
 
-  private static List<String> command(List<String> args) {
+  /** Returns the command line that runs {@code troupe ARGS} in a new JVM. */
+  static List<String> command(List<String> args) {
     return JAR.isEmpty()
         ? command(List.of(), System.getProperty("java.class.path"), args)
         : command(
