@@ -324,7 +324,7 @@ final class ReplicatedSegmentFile implements BlockFile {
    */
   private void awaitMajority(UnsyncedWriteTracker taken, SyncQuorumTracker syncQuorumTracker)
       throws IOException {
-    long begun = System.nanoTime();
+    long begun = disk.member().now();
     int attempts = 0;
     long copies = begun + PAUSES_BEFORE_RESEND * disk.pause().toNanos();
     boolean waited = false;
@@ -336,7 +336,7 @@ final class ReplicatedSegmentFile implements BlockFile {
         disk.awaitAll(syncQuorumTracker);
       }
       syncQuorumTracker.updateMembers(disk.replicaSetClient().members());
-      if (syncQuorumTracker.mayBeMajority() && System.nanoTime() - copies < 0) {
+      if (syncQuorumTracker.mayBeMajority() && disk.member().now() - copies < 0) {
         continue; // a member with all writes may be about to reply
       }
       for (NodeId m : syncQuorumTracker.lacking()) {
@@ -346,7 +346,7 @@ final class ReplicatedSegmentFile implements BlockFile {
       }
       if (!syncQuorumTracker
           .mayBeMajority()) { // every answer that is still awaited has a timeout of its own
-        failIfOverdue(syncQuorumTracker, ++attempts, Duration.ofNanos(System.nanoTime() - begun));
+        failIfOverdue(syncQuorumTracker, ++attempts, Duration.ofNanos(disk.member().now() - begun));
       }
     }
   }

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class ReplicatedDiskTest {
   private static final int BLOCK = 4096;
+  private static final Duration PAUSE = Duration.ofMillis(50);
   private static final NodeId B = new NodeId(new UUID(0, 2));
   private static final NodeId C = new NodeId(new UUID(0, 3));
 
@@ -45,6 +46,10 @@ class ReplicatedDiskTest {
   private final List<IOException> faults = new ArrayList<>();
   private ReplicatedDisk disk;
   private BlockFile file;
+  private long nanos;
+
+  /** Runs whenever the disk checks its mastership, as a sync does after each pause. */
+  private Runnable onPause = () -> {};
 
   @BeforeEach
   void open() throws IOException {
@@ -53,8 +58,11 @@ class ReplicatedDiskTest {
             member(DirectorySegmentDisk.in(directory)),
             fakeMembers,
             new EmptyNoteStore(),
-            Duration.ofMillis(50),
-            () -> true,
+            PAUSE,
+            () -> {
+              onPause.run();
+              return true;
+            },
             faults::add);
     file = disk.create(1);
     for (NodeId node : List.of(B, C)) {
@@ -71,18 +79,42 @@ class ReplicatedDiskTest {
         fakeMembers,
         new ReplicaSetMember.Limits(0, 16, 16),
         RecoveryThrottle.unbounded(),
-        () -> 0);
+        () -> nanos);
   }
 
   private boolean isComplete(NodeId node) {
     return disk.completeness().isComplete(node, fakeMembers.members());
   }
 
+  /** Advances the clock with each pause of a sync. Member C replies after the given number. */
+  private void delaySyncReply(int pauses) {
+    fakeMembers.syncReplyOfC = new CompletableFuture<>();
+    onPause =
+        () -> {
+          if (nanos < pauses * PAUSE.toNanos()) {
+            nanos += PAUSE.toNanos();
+          } else {
+            fakeMembers.syncReplyOfC.complete(1L);
+          }
+        };
+  }
+
+  @Test
+  void resendsIfTheOtherMembersAreSlow() throws IOException {
+    fakeMembers.fails = Optional.of(B);
+    file.write(0, ByteBuffer.allocate(BLOCK).put(0, (byte) 1)); // a resend skips zeros
+    delaySyncReply(10);
+
+    file.force();
+
+    assertThat(fakeMembers.writes.get(B)).hasSize(2);
+  }
+
   @Test
   void resendsNothingIfOtherMembersFormAMajority() throws IOException {
     fakeMembers.fails = Optional.of(B);
-    file.write(0, ByteBuffer.wrap(new byte[BLOCK]));
-    fakeMembers.delaysSync = Duration.ofMillis(200); // more than one pause
+    file.write(0, ByteBuffer.allocate(BLOCK).put(0, (byte) 1)); // a resend skips zeros
+    delaySyncReply(9);
 
     file.force();
 
@@ -280,10 +312,10 @@ class ReplicatedDiskTest {
     final List<NodeId> freed = new ArrayList<>();
 
     CompletableFuture<Long> writeReply = CompletableFuture.completedFuture(1L);
+    CompletableFuture<Long> syncReplyOfC = CompletableFuture.completedFuture(1L);
 
     Optional<NodeId> fails = Optional.empty();
     Optional<NodeId> breaks = Optional.empty();
-    Duration delaysSync = Duration.ZERO;
 
     /** This member loses its vote once it has answered a sync. */
     Optional<NodeId> leavesAfterSync = Optional.empty();
@@ -330,8 +362,7 @@ class ReplicatedDiskTest {
       if (slow.filter(member::equals).isPresent()) {
         return new CompletableFuture<Long>().completeOnTimeout(1L, 300, TimeUnit.MILLISECONDS);
       }
-      return new CompletableFuture<Long>()
-          .completeOnTimeout(1L, delaysSync.toNanos(), TimeUnit.NANOSECONDS);
+      return member.equals(C) ? syncReplyOfC : CompletableFuture.completedFuture(1L);
     }
 
     @Override
