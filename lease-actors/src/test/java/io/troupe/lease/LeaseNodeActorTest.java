@@ -11,25 +11,28 @@ import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.flease.LeaseResourceLimits;
 import io.troupe.lease.flease.LeaseTiming;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.Done;
-import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.testkit.typed.Effect;
+import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The lease actors of three nodes that share an ActorSystem. */
+/** The lease actors of three nodes, on the test's thread, in simulated time. */
 final class LeaseNodeActorTest {
   private static final NodeId A = new NodeId(new UUID(0, 1));
   private static final NodeId B = new NodeId(new UUID(0, 2));
@@ -45,19 +48,32 @@ final class LeaseNodeActorTest {
           Duration.ofMillis(10),
           Duration.ofMillis(300));
 
-  /** The settings of node A, whose hand-over only a release can end within {@link #LIMIT}. */
-  private static final LeaseSettings LONG_HAND_OVER =
-      new LeaseSettings(SETTINGS.timing(), SETTINGS.limits(), SETTINGS.tick(), Duration.ofHours(1));
+  private final Map<NodeId, Node> nodes = new LinkedHashMap<>();
+  private final Set<NodeId> cutOff = new HashSet<>();
+  private Instant now = Instant.parse("2020-01-01T00:00:00Z");
 
-  private final ActorTestKit kit = ActorTestKit.create("leases");
-  private final Map<NodeId, ActorRef<LeaseNodeCommand>> nodes = new ConcurrentHashMap<>();
-  private final Set<NodeId> cutOff = ConcurrentHashMap.newKeySet();
+  private record Timer(Effect.TimerScheduled<?> scheduled, Instant due) {}
 
-  private final class Peers implements LeasePeers {
+  /** One lease actor, with the timers and death watches that it has requested. */
+  private final class Node implements LeasePeers {
     private final NodeId self;
+    private final BehaviorTestKit<LeaseNodeCommand> actor;
+    private final Map<Object, Timer> timers = new LinkedHashMap<>();
+    private final Map<ActorRef<?>, LeaseNodeCommand> watches = new HashMap<>();
 
-    Peers(NodeId self) {
+    Node(NodeId self) {
       this.self = self;
+      InstantSource clock = () -> now;
+      actor =
+          BehaviorTestKit.create(
+              LeaseNodeActor.create(
+                  self,
+                  SETTINGS,
+                  this,
+                  clock.withZone(ZoneOffset.UTC),
+                  // An early start time skips the mute period.
+                  () -> now.minus(Duration.ofHours(1)),
+                  self.uuid()::hashCode));
     }
 
     @Override
@@ -69,72 +85,117 @@ final class LeaseNodeActorTest {
 
     @Override
     public void wake(CellId cell) {
-      node(self).tell(new LeaseNodeActor.Open(cell, 0, Epoch.NONE));
+      tell(new LeaseNodeActor.Open(cell, 0, Epoch.NONE));
+    }
+
+    void tell(LeaseNodeCommand command) {
+      actor.getRef().tell(command);
+    }
+
+    void onTerminated(ActorRef<?> watched) {
+      tell(Objects.requireNonNull(watches.remove(watched)));
+    }
+
+    boolean hasMessages() {
+      return actor.selfInbox().hasMessages();
+    }
+
+    void run() {
+      while (hasMessages()) {
+        actor.runOne();
+      }
+      for (Effect effect : actor.getAllEffects()) {
+        switch (effect) {
+          case Effect.TimerScheduled<?> t -> schedule(t);
+          case Effect.TimerCancelled t -> timers.remove(t.key());
+          case Effect.WatchedWith<?, ?> w -> watches.put(w.other(), (LeaseNodeCommand) w.message());
+          case Effect.Unwatched<?> w -> watches.remove(w.other());
+          default -> throw new AssertionError(effect);
+        }
+      }
+    }
+
+    private void schedule(Effect.TimerScheduled<?> t) {
+      timers.put(t.key(), new Timer(t, now.plus(t.duration())));
+    }
+
+    void fireTimers() {
+      for (Timer timer : timers.values().stream().filter(t -> !t.due().isAfter(now)).toList()) {
+        Effect.TimerScheduled<?> t = timer.scheduled();
+        tell((LeaseNodeCommand) t.msg());
+        if (t.mode().equals(Effect.timerScheduled().singleMode())) {
+          timers.remove(t.key());
+        } else {
+          schedule(t);
+        }
+      }
     }
   }
 
   @BeforeEach
   void start() {
-    for (NodeId n : VIEW.members()) {
-      nodes.put(
-          n,
-          kit.spawn(
-              LeaseNodeActor.create(
-                  n,
-                  n.equals(A) ? LONG_HAND_OVER : SETTINGS,
-                  new Peers(n),
-                  Clock.systemUTC(),
-                  // An early start time skips the mute period.
-                  () -> Instant.now().minus(Duration.ofHours(1)),
-                  n.uuid()::hashCode)));
-    }
+    VIEW.members().forEach(n -> nodes.put(n, new Node(n)));
   }
 
-  @AfterEach
-  void stop() {
-    kit.shutdownTestKit();
-  }
-
-  private ActorRef<LeaseNodeCommand> node(NodeId n) {
+  private Node node(NodeId n) {
     return Objects.requireNonNull(nodes.get(n));
   }
 
-  private TestProbe<LeaseReply> hold(NodeId n) {
-    TestProbe<LeaseReply> watcher = kit.createTestProbe(LeaseReply.class);
+  private void deliverAll() {
+    while (nodes.values().stream().anyMatch(Node::hasMessages)) {
+      nodes.values().forEach(Node::run);
+    }
+  }
+
+  /** Lets time pass until the inbox has a message, or up to the given instant. */
+  private boolean receivesBy(TestInbox<?> inbox, Instant end) {
+    deliverAll();
+    while (!inbox.hasMessages() && now.isBefore(end)) {
+      now = now.plus(SETTINGS.tick());
+      nodes.values().forEach(Node::fireTimers);
+      deliverAll();
+    }
+    return inbox.hasMessages();
+  }
+
+  private TestInbox<LeaseReply> hold(NodeId n) {
+    TestInbox<LeaseReply> watcher = TestInbox.create();
     node(n).tell(new LeaseNodeActor.Open(CELL, 0, Epoch.NONE));
-    node(n).tell(new LeaseNodeActor.Hold(CELL, VIEW, LEASE, watcher.ref()));
+    node(n).tell(new LeaseNodeActor.Hold(CELL, VIEW, LEASE, watcher.getRef()));
     return watcher;
   }
 
-  private void confirm(NodeId n, TestProbe<LeaseReply> watcher) {
-    node(n).tell(new LeaseNodeActor.Confirm(CELL, watcher.ref()));
+  private void confirm(NodeId n, TestInbox<LeaseReply> watcher) {
+    node(n).tell(new LeaseNodeActor.Confirm(CELL, watcher.getRef()));
   }
 
-  private static <R extends LeaseReply> R expect(TestProbe<LeaseReply> probe, Class<R> type) {
-    return probe
-        .fishForMessage(
-            LIMIT,
-            reply ->
-                type.isInstance(reply)
-                    ? org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.complete()
-                    : org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes
-                        .continueAndIgnore())
-        .stream()
-        .map(type::cast)
-        .findFirst()
-        .orElseThrow();
+  /** Returns the next reply, which must have the given type. */
+  private <R extends LeaseReply> R next(TestInbox<LeaseReply> inbox, Class<R> type) {
+    assertThat(receivesBy(inbox, now.plus(LIMIT))).as(type.getSimpleName()).isTrue();
+    return type.cast(inbox.receiveMessage());
+  }
+
+  /** Returns the next reply of the given type, and skips others. */
+  private <R extends LeaseReply> R expect(TestInbox<LeaseReply> inbox, Class<R> type) {
+    for (Instant end = now.plus(LIMIT); receivesBy(inbox, end); ) {
+      LeaseReply reply = inbox.receiveMessage();
+      if (type.isInstance(reply)) {
+        return type.cast(reply);
+      }
+    }
+    throw new AssertionError("no " + type.getSimpleName());
   }
 
   @Test
   void watcherIsNotifiedOfGrantRenewalAndLoss() {
-    TestProbe<LeaseReply> watcher = hold(A);
-    LeaseReply.Granted won = watcher.expectMessageClass(LeaseReply.Granted.class, LIMIT);
+    TestInbox<LeaseReply> watcher = hold(A);
+    LeaseReply.Granted won = next(watcher, LeaseReply.Granted.class);
     confirm(A, watcher);
-    LeaseReply.Granted renewed = watcher.expectMessageClass(LeaseReply.Granted.class, LIMIT);
+    LeaseReply.Granted renewed = next(watcher, LeaseReply.Granted.class);
     assertThat(renewed.epoch()).isEqualTo(won.epoch());
     assertThat(renewed.until()).isAfter(won.until());
 
-    TestProbe<LeaseReply> standby = hold(B);
+    TestInbox<LeaseReply> standby = hold(B);
     cutOff.add(A);
     confirm(A, watcher);
 
@@ -144,9 +205,9 @@ final class LeaseNodeActorTest {
 
   @Test
   void hungWatcherLosesLeaseToStandby() {
-    TestProbe<LeaseReply> hangs = hold(A);
-    Epoch epoch = hangs.expectMessageClass(LeaseReply.Granted.class, LIMIT).epoch();
-    TestProbe<LeaseReply> standby = hold(B);
+    TestInbox<LeaseReply> hangs = hold(A);
+    Epoch epoch = next(hangs, LeaseReply.Granted.class).epoch();
+    TestInbox<LeaseReply> standby = hold(B);
 
     assertThat(expect(standby, LeaseReply.Granted.class).epoch()).isGreaterThan(epoch);
   }
@@ -154,76 +215,76 @@ final class LeaseNodeActorTest {
   @Test
   void unknownWatcherReceivesLost() {
     node(A).tell(new LeaseNodeActor.Open(CELL, 0, Epoch.NONE));
-    TestProbe<LeaseReply> forgotten = kit.createTestProbe(LeaseReply.class);
+    TestInbox<LeaseReply> forgotten = TestInbox.create();
     confirm(A, forgotten);
 
-    assertThat(forgotten.expectMessageClass(LeaseReply.Lost.class, LIMIT).epoch())
-        .isEqualTo(Epoch.NONE);
+    assertThat(next(forgotten, LeaseReply.Lost.class).epoch()).isEqualTo(Epoch.NONE);
   }
 
   @Test
   void aHandOverGoesToTheNamedSuccessor() {
-    TestProbe<LeaseReply> holder = hold(A);
-    holder.expectMessageClass(LeaseReply.Granted.class, LIMIT);
-    TestProbe<LeaseReply> named = hold(C);
-    named.expectMessageClass(LeaseReply.Refused.class, LIMIT);
-    TestProbe<LeaseReply> other = hold(B);
-    other.expectMessageClass(LeaseReply.Refused.class, LIMIT);
+    TestInbox<LeaseReply> holder = hold(A);
+    next(holder, LeaseReply.Granted.class);
+    TestInbox<LeaseReply> named = hold(C);
+    next(named, LeaseReply.Refused.class);
+    TestInbox<LeaseReply> other = hold(B);
+    next(other, LeaseReply.Refused.class);
 
     node(A).tell(new LeaseNodeActor.HandOver(CELL, Optional.of(C)));
     Epoch epoch = expect(holder, LeaseReply.Wanted.class).epoch();
     node(A).tell(new LeaseNodeActor.Release(CELL, epoch));
 
     assertThat(expect(named, LeaseReply.Granted.class).epoch()).isGreaterThan(epoch);
-    other.expectNoMessage(Duration.ofMillis(100));
+    assertThat(receivesBy(other, now.plusMillis(100))).isFalse();
   }
 
   @Test
   void watcherTerminationReleasesLease() {
-    TestProbe<LeaseReply> watcher = hold(A);
-    watcher.expectMessageClass(LeaseReply.Granted.class, LIMIT);
-    TestProbe<LeaseReply> standby = hold(B);
-    standby.expectMessageClass(LeaseReply.Refused.class, LIMIT);
-    Instant before = Instant.now();
+    TestInbox<LeaseReply> watcher = hold(A);
+    next(watcher, LeaseReply.Granted.class);
+    TestInbox<LeaseReply> standby = hold(B);
+    next(standby, LeaseReply.Refused.class);
+    Instant before = now;
 
-    watcher.stop();
+    node(A).onTerminated(watcher.getRef());
 
     expect(standby, LeaseReply.Granted.class);
-    assertThat(Duration.between(before, Instant.now())).isLessThan(LEASE.dividedBy(2));
+    assertThat(Duration.between(before, now)).isLessThan(LEASE.dividedBy(2));
   }
 
   @Test
   void stoppingNodeWaitsForHoldersUntilTimeout() {
-    TestProbe<LeaseReply> watcher = hold(A);
-    Epoch epoch = watcher.expectMessageClass(LeaseReply.Granted.class, LIMIT).epoch();
-    TestProbe<Done> end = kit.createTestProbe(Done.class);
+    TestInbox<LeaseReply> watcher = hold(A);
+    Epoch epoch = next(watcher, LeaseReply.Granted.class).epoch();
+    TestInbox<Done> end = TestInbox.create();
 
-    node(A).tell(new LeaseNodeActor.HandOverAll(end.ref()));
+    node(A).tell(new LeaseNodeActor.HandOverAll(end.getRef()));
     expect(watcher, LeaseReply.Wanted.class);
-    end.expectNoMessage(Duration.ofMillis(50));
+    assertThat(receivesBy(end, now.plusMillis(50))).isFalse();
     node(A).tell(new LeaseNodeActor.Release(CELL, epoch));
-    end.expectMessageClass(Done.class, LIMIT);
-    hold(A).expectMessageClass(LeaseReply.Refused.class, LIMIT);
+    deliverAll();
+    end.expectMessage(Done.getInstance());
+    next(hold(A), LeaseReply.Refused.class);
 
     expect(hold(B), LeaseReply.Granted.class);
-    node(B).tell(new LeaseNodeActor.HandOverAll(end.ref()));
-    end.expectMessageClass(Done.class, LIMIT);
+    node(B).tell(new LeaseNodeActor.HandOverAll(end.getRef()));
+    Instant timeout = now.plus(SETTINGS.handOverLimit());
+    assertThat(receivesBy(end, timeout)).isTrue();
+    assertThat(now).isEqualTo(timeout);
   }
 
   @Test
   void excessAcquireRequestsAreRefused() {
     cutOff.add(A);
     node(A).tell(new LeaseNodeActor.Open(CELL, 0, Epoch.NONE));
-    TestProbe<LeaseReply> probe = kit.createTestProbe(LeaseReply.class);
+    TestInbox<LeaseReply> probe = TestInbox.create();
     for (int i = 0; i <= LeaseSettings.MAX_PENDING_ACQUIRES; i++) {
-      node(A).tell(new LeaseNodeActor.Acquire(CELL, VIEW, LEASE, probe.ref()));
+      node(A).tell(new LeaseNodeActor.Acquire(CELL, VIEW, LEASE, probe.getRef()));
     }
 
-    assertThat(probe.expectMessageClass(LeaseReply.Refused.class, LIMIT).reason())
-        .contains("too many");
+    assertThat(next(probe, LeaseReply.Refused.class).reason()).contains("too many");
     for (int i = 0; i < LeaseSettings.MAX_PENDING_ACQUIRES; i++) {
-      assertThat(probe.expectMessageClass(LeaseReply.Refused.class, LIMIT).reason())
-          .contains("no majority");
+      assertThat(next(probe, LeaseReply.Refused.class).reason()).contains("no majority");
     }
   }
 }
