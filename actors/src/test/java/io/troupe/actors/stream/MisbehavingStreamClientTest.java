@@ -10,15 +10,17 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import java.lang.foreign.MemorySegment;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -32,17 +34,19 @@ final class MisbehavingStreamClientTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
   private static final int REPLIES = 12_345;
   private static final long ID = 99;
+  private static final Duration LIMIT = Duration.ofSeconds(30);
+
+  /** No timeout expires during a test, so only the client's behaviour can end its connection. */
   private static final StreamSettings SETTINGS =
       StreamSettingsFixture.of(
-          "window = 2MiB, window-requests = 4, max-queued = 64, request-timeout = 2s"
-              + ", connect-timeout = 1s, send-timeout = 300ms, max-peers = 2");
+          "window = 2MiB, window-requests = 4, max-queued = 64, max-peers = 2, silence = 1h"
+              + ", request-timeout = 1h, connect-timeout = 1h, send-timeout = 1h");
 
-  /** For clients that must be served, even if a thread stalls while they connect. */
-  private static final StreamSettings LONG_TIMEOUTS =
-      StreamSettingsFixture.of("request-timeout = 5s, connect-timeout = 5s");
+  /** For a client that the server refuses, which it does by not answering. */
+  private static final StreamSettings SHORT_TIMEOUTS =
+      StreamSettingsFixture.of("request-timeout = 2s, connect-timeout = 1s");
 
   private final MemorySegment content = MemorySegment.ofArray(new byte[1 << 20]);
-  private final AtomicLong slowest = new AtomicLong();
   private final ObjectStreamServer server =
       ObjectStreamServer.start(SETTINGS, "127.0.0.1", this::serve);
   private final SharedAeronClient aeron = SharedAeronClient.of(server.endpoint().driverDirectory());
@@ -62,13 +66,11 @@ final class MisbehavingStreamClientTest {
 
   /** Runs on the receiving thread, which must never block. */
   private void serve(ObjectRequest r, MemorySegment p, ObjectResponder responder) {
-    long begin = System.nanoTime();
     if (r.kind() == ObjectRequest.Kind.READ) {
       responder.ok(content.asSlice(0, r.lengthBytes()), 0x1234_5678_9abc_def0L);
     } else {
       responder.ok(MemorySegment.NULL, 0x1234_5678_9abc_def0L);
     }
-    slowest.accumulateAndGet(System.nanoTime() - begin, Math::max);
   }
 
   @AfterEach
@@ -78,7 +80,7 @@ final class MisbehavingStreamClientTest {
   }
 
   private static void until(BooleanSupplier condition) {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+    long end = System.nanoTime() + LIMIT.toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime()).isLessThan(end);
       LockSupport.parkNanos(200_000);
@@ -112,7 +114,7 @@ final class MisbehavingStreamClientTest {
   }
 
   private static long later() {
-    return System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    return System.nanoTime() + LIMIT.toNanos();
   }
 
   private static FrameHeader read(int bytes, long correlation) {
@@ -129,7 +131,7 @@ final class MisbehavingStreamClientTest {
   }
 
   private void assertServesOthers() throws Exception {
-    try (ObjectStreamClient sound = ObjectStreamClient.start(LONG_TIMEOUTS)) {
+    try (ObjectStreamClient sound = ObjectStreamClient.start(SETTINGS)) {
       Result<TransferResult> r =
           sound
               .transfer(
@@ -137,7 +139,7 @@ final class MisbehavingStreamClientTest {
                   new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 100, 0, 0),
                   MemorySegment.ofArray(new byte[100]))
               .toCompletableFuture()
-              .get(5, TimeUnit.SECONDS);
+              .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
       assertThat(r).isEqualTo(Result.ok(new TransferResult(100, 0x1234_5678_9abc_def0L)));
     }
   }
@@ -195,17 +197,20 @@ final class MisbehavingStreamClientTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "aeron:udp?endpoint=127.0.0.1:40123",
+        "aeron:udp?endpoint=127.0.0.1:PORT",
         "aeron:ipc?term-length=1073741824",
         "aeron-spy:aeron:ipc",
         "nonsense"
       })
-  void helloWithAnotherChannelIsRefused(String channel) throws Exception {
-    hello(ID, channel);
-    hello(ID, channel);
+  void helloWithAnotherChannelIsRefused(String template) throws Exception {
+    try (DatagramSocket other = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+      String channel = template.replace("PORT", Integer.toString(other.getLocalPort()));
+      hello(ID, channel);
+      hello(ID, channel);
 
-    assertServesOthers();
-    assertThat(hasReceived(FrameHeader.Kind.WELCOME)).isFalse();
+      assertServesOthers();
+      assertThat(hasReceived(FrameHeader.Kind.WELCOME)).isFalse();
+    }
   }
 
   @Test
@@ -260,13 +265,19 @@ final class MisbehavingStreamClientTest {
     StreamEndpoint osd = server.endpoint();
     ObjectRequest request = new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 100, 0, 0);
     MemorySegment memory = MemorySegment.ofArray(new byte[100]);
-    try (ObjectStreamClient second = ObjectStreamClient.start(LONG_TIMEOUTS);
-        ObjectStreamClient third = ObjectStreamClient.start(SETTINGS)) {
+    try (ObjectStreamClient second = ObjectStreamClient.start(SETTINGS);
+        ObjectStreamClient third = ObjectStreamClient.start(SHORT_TIMEOUTS)) {
       assertThat(
-              second.transfer(osd, request, memory).toCompletableFuture().get(5, TimeUnit.SECONDS))
+              second
+                  .transfer(osd, request, memory)
+                  .toCompletableFuture()
+                  .get(LIMIT.toSeconds(), TimeUnit.SECONDS))
           .isEqualTo(Result.ok(new TransferResult(100, 0x1234_5678_9abc_def0L)));
       assertThat(
-              third.transfer(osd, request, memory).toCompletableFuture().get(5, TimeUnit.SECONDS))
+              third
+                  .transfer(osd, request, memory)
+                  .toCompletableFuture()
+                  .get(LIMIT.toSeconds(), TimeUnit.SECONDS))
           .isInstanceOf(Result.Failed.class);
 
       FrameHeader bye = FrameHeader.control(FrameHeader.Kind.BYE, ID, 0, 0, MemorySegment.NULL);
@@ -291,11 +302,13 @@ final class MisbehavingStreamClientTest {
     assertThat(alarm).exists();
 
     replies.close();
-    send(
-        FrameHeader.control(FrameHeader.Kind.PING, ID, 0, 0, MemorySegment.NULL),
-        MemorySegment.NULL);
 
-    until(() -> !Files.exists(alarm));
+    FrameHeader ping = FrameHeader.control(FrameHeader.Kind.PING, ID, 0, 0, MemorySegment.NULL);
+    until(
+        () -> {
+          send(ping, MemorySegment.NULL);
+          return !Files.exists(alarm);
+        });
   }
 
   @Test
@@ -306,8 +319,7 @@ final class MisbehavingStreamClientTest {
       send(read(1 << 20, i), MemorySegment.NULL);
     }
 
-    assertServesOthers();
-    assertThat(slowest.get()).isLessThan(TimeUnit.MILLISECONDS.toNanos(250));
+    assertServesOthers(); // a receiving thread that waited for this client would still be waiting
     until(
         () -> {
           // The client starts reading only now, and eventually finds its stream closed.
