@@ -63,34 +63,6 @@ public record FuseSettings(
     check(unmountTimeout.isPositive(), "unmount-timeout must be positive");
   }
 
-  /** Creates settings for a mount with a single root inode. */
-  public FuseSettings(
-      String volume,
-      int threads,
-      int requests,
-      Duration entryTimeout,
-      Duration attributeTimeout,
-      Duration negativeTimeout,
-      boolean keepCache,
-      boolean autoInvalidate,
-      long readAheadBytes,
-      MountOptions options,
-      Duration unmountTimeout) {
-    this(
-        volume,
-        threads,
-        requests,
-        entryTimeout,
-        attributeTimeout,
-        negativeTimeout,
-        keepCache,
-        autoInvalidate,
-        readAheadBytes,
-        options,
-        unmountTimeout,
-        RootInodeMapping.ONE);
-  }
-
   /**
    * Parses the section.
    *

@@ -147,36 +147,6 @@ record FrameHeader(
         0);
   }
 
-  /** Creates a header without append fields or a stamp. */
-  FrameHeader(
-      Kind kind,
-      int errno,
-      long correlation,
-      long connection,
-      FileId file,
-      long object,
-      int offset,
-      int length,
-      int truncateEpoch,
-      int viewVersion,
-      int payloadLength,
-      int payloadChecksum) {
-    this(
-        kind,
-        errno,
-        correlation,
-        connection,
-        file,
-        object,
-        offset,
-        length,
-        truncateEpoch,
-        viewVersion,
-        payloadLength,
-        payloadChecksum,
-        0);
-  }
-
   /** The frame type. The wire format uses the ordinal. */
   enum Kind {
     HELLO,

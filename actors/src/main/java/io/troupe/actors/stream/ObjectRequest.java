@@ -77,7 +77,27 @@ public record ObjectRequest(
    */
   public record Rewrite(long applied, long order, boolean appended) {}
 
-  /** Creates a request without a sync. */
+  /** An ordinary read or write. */
+  public ObjectRequest(
+      Kind kind,
+      FileId file,
+      long object,
+      int offsetInObject,
+      int lengthBytes,
+      int truncateEpoch,
+      int viewVersion) {
+    this(
+        kind,
+        file,
+        object,
+        offsetInObject,
+        lengthBytes,
+        truncateEpoch,
+        viewVersion,
+        Optional.empty());
+  }
+
+  /** Creates a request for unreplicated data. */
   public ObjectRequest(
       Kind kind,
       FileId file,
@@ -86,10 +106,7 @@ public record ObjectRequest(
       int lengthBytes,
       int truncateEpoch,
       int viewVersion,
-      Optional<Append> append,
-      int set,
-      Optional<Rewrite> replay,
-      Optional<Referral> redirectHint) {
+      Optional<Append> append) {
     this(
         kind,
         file,
@@ -99,9 +116,9 @@ public record ObjectRequest(
         truncateEpoch,
         viewVersion,
         append,
-        set,
-        replay,
-        redirectHint,
+        0,
+        Optional.empty(),
+        Optional.empty(),
         false,
         Optional.empty());
   }
@@ -124,56 +141,6 @@ public record ObjectRequest(
         time);
   }
 
-  /** Creates a request that cannot be redirected. */
-  public ObjectRequest(
-      Kind kind,
-      FileId file,
-      long object,
-      int offsetInObject,
-      int lengthBytes,
-      int truncateEpoch,
-      int viewVersion,
-      Optional<Append> append,
-      int set,
-      Optional<Rewrite> replay) {
-    this(
-        kind,
-        file,
-        object,
-        offsetInObject,
-        lengthBytes,
-        truncateEpoch,
-        viewVersion,
-        append,
-        set,
-        replay,
-        Optional.empty());
-  }
-
-  /** An ordinary read or write, or an append. */
-  public ObjectRequest(
-      Kind kind,
-      FileId file,
-      long object,
-      int offsetInObject,
-      int lengthBytes,
-      int truncateEpoch,
-      int viewVersion,
-      Optional<Append> append,
-      int set) {
-    this(
-        kind,
-        file,
-        object,
-        offsetInObject,
-        lengthBytes,
-        truncateEpoch,
-        viewVersion,
-        append,
-        set,
-        Optional.empty());
-  }
-
   /** Returns a replay of this write. */
   public ObjectRequest again(Rewrite as) {
     return new ObjectRequest(
@@ -186,20 +153,10 @@ public record ObjectRequest(
         viewVersion,
         Optional.empty(),
         set,
-        Optional.of(as));
-  }
-
-  /** Creates a request for unreplicated data. */
-  public ObjectRequest(
-      Kind kind,
-      FileId file,
-      long object,
-      int offsetInObject,
-      int lengthBytes,
-      int truncateEpoch,
-      int viewVersion,
-      Optional<Append> append) {
-    this(kind, file, object, offsetInObject, lengthBytes, truncateEpoch, viewVersion, append, 0);
+        Optional.of(as),
+        Optional.empty(),
+        false,
+        Optional.empty());
   }
 
   /** Returns a copy addressed to a replica set. */
@@ -235,25 +192,5 @@ public record ObjectRequest(
         by,
         syncs,
         mtime);
-  }
-
-  /** An ordinary read or write. */
-  public ObjectRequest(
-      Kind kind,
-      FileId file,
-      long object,
-      int offsetInObject,
-      int lengthBytes,
-      int truncateEpoch,
-      int viewVersion) {
-    this(
-        kind,
-        file,
-        object,
-        offsetInObject,
-        lengthBytes,
-        truncateEpoch,
-        viewVersion,
-        Optional.empty());
   }
 }

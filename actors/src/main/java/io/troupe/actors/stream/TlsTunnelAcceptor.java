@@ -42,8 +42,7 @@ final class TlsTunnelAcceptor implements FragmentHandler {
     void abandon(long registrationId);
   }
 
-  private record TunnelEntry(
-      TlsTunnel tunnel, TlsTunnel.Preamble preamble, long registrationId, long sinceNanos) {}
+  private record TunnelEntry(TlsTunnel tunnel, long registrationId, long sinceNanos) {}
 
   private final StreamSettings settings;
   private final TlsContext tlsContext;
@@ -115,7 +114,7 @@ final class TlsTunnelAcceptor implements FragmentHandler {
       long registrationId = publications.begin(origin, asked.channel(), asked.stream());
       TunnelEntry k =
           new TunnelEntry(
-              TlsTunnel.accept(settings, plain.get()), asked, registrationId, System.nanoTime());
+              TlsTunnel.accept(settings, plain.get()), registrationId, System.nanoTime());
       bySession.put(session, k);
       opening.add(k);
       handshaking.add(k);

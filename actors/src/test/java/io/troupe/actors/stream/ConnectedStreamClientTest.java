@@ -45,7 +45,7 @@ final class ConnectedStreamClientTest {
           0);
 
   private static FrameHeader read(int bytes) {
-    return new FrameHeader(FrameHeader.Kind.READ, 0, 1, 2, FILE, 0, 0, bytes, 0, 0, 0, 0);
+    return new FrameHeader(FrameHeader.Kind.READ, 0, 1, 2, FILE, 0, 0, bytes, 0, 0, 0, 0, 0);
   }
 
   private boolean reply(FrameHeader request, byte[] payload) {

@@ -79,7 +79,8 @@ final class FrameAssemblerTest {
         0,
         0,
         payload.length,
-        FrameHeader.checksum(MemorySegment.ofArray(payload)));
+        FrameHeader.checksum(MemorySegment.ofArray(payload)),
+        0);
   }
 
   private static List<MessageFragmenter.Fragment> message(byte[] payload, int size, int session) {

@@ -71,7 +71,8 @@ final class FrameHeaderTest {
                         version,
                         version / 2,
                         kind == FrameHeader.Kind.READ ? 0 : range[1],
-                        crc));
+                        crc,
+                        0));
     Arbitrary<FrameHeader> failures =
         Combinators.combine(
                 ranges,
@@ -91,7 +92,8 @@ final class FrameHeaderTest {
                         0,
                         0,
                         text,
-                        9));
+                        9,
+                        0));
     Arbitrary<FrameHeader> controls =
         Arbitraries.of(
             FrameHeader.control(
@@ -209,7 +211,7 @@ final class FrameHeaderTest {
   }
 
   private static FrameHeader write() {
-    return new FrameHeader(FrameHeader.Kind.WRITE, 0, 1, 2, FILE, 3, 100, 50, 4, 5, 50, 6);
+    return new FrameHeader(FrameHeader.Kind.WRITE, 0, 1, 2, FILE, 3, 100, 50, 4, 5, 50, 6, 0);
   }
 
   @ParameterizedTest
@@ -298,7 +300,7 @@ final class FrameHeaderTest {
     "BYE,0,0,1"
   })
   void refusesControlsOutOfRange(FrameHeader.Kind kind, int length, int offset, int payload) {
-    FrameHeader f = new FrameHeader(kind, 0, 0, 1, FILE, 0, offset, length, 0, 0, payload, 0);
+    FrameHeader f = new FrameHeader(kind, 0, 0, 1, FILE, 0, offset, length, 0, 0, payload, 0, 0);
 
     assertThatIllegalArgumentException()
         .isThrownBy(() -> FrameHeader.decode(encoded(f, 0), 0, FrameHeader.BYTES));
@@ -308,7 +310,7 @@ final class FrameHeaderTest {
   @CsvSource({"0,51", "5,4097", "-1,0", "4096,0"})
   void refusesRepliesOutOfRange(int errno, int payload) {
     FrameHeader f =
-        new FrameHeader(FrameHeader.Kind.REPLY, errno, 1, 2, FILE, 3, 100, 50, 4, 5, payload, 6);
+        new FrameHeader(FrameHeader.Kind.REPLY, errno, 1, 2, FILE, 3, 100, 50, 4, 5, payload, 6, 0);
 
     assertThatIllegalArgumentException()
         .isThrownBy(() -> FrameHeader.decode(encoded(f, 0), 0, FrameHeader.BYTES));
@@ -335,7 +337,8 @@ final class FrameHeaderTest {
             0,
             0,
             0,
-            FrameHeader.checksum(MemorySegment.NULL));
+            FrameHeader.checksum(MemorySegment.NULL),
+            0);
     UnsafeBuffer wire = new UnsafeBuffer(new byte[FrameHeader.BYTES]);
 
     FrameHeader.failure(asked, Errno.EREMCHG, MemorySegment.NULL).encode(wire);

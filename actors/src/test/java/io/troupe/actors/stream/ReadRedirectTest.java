@@ -141,16 +141,7 @@ final class ReadRedirectTest {
   @Test
   void redirectHintRoundTripsInReadFrame() {
     ObjectRequest plain =
-        new ObjectRequest(
-            ObjectRequest.Kind.READ,
-            ReadRedirect.segment(1, 5),
-            1,
-            2,
-            3,
-            4,
-            5,
-            Optional.empty(),
-            6);
+        new ObjectRequest(ObjectRequest.Kind.READ, ReadRedirect.segment(1, 5), 1, 2, 3, 4, 5).of(6);
     for (Referral.Step step : Referral.Step.values()) {
       ObjectRequest r = plain.with(Optional.of(new Referral(step, -77, Long.MIN_VALUE)));
       assertThat(FrameHeader.request(1, 2, r, 3, MemorySegment.NULL).toRequest()).isEqualTo(r);

@@ -38,12 +38,6 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
   private final KilledCallerWatchdog killed = new KilledCallerWatchdog();
   private final @Nullable FuseOperation[] table = new @Nullable FuseOperation[FuseOpcode.LIMIT];
 
-  /** Serves a file system in which reading sets access times. */
-  public FuseOperationDispatcher(
-      InodeFileSystem fs, KernelCachePolicy kernelCachePolicy, InstantSource clock) {
-    this(fs, kernelCachePolicy, clock, true);
-  }
-
   /**
    * Serves a file system.
    *

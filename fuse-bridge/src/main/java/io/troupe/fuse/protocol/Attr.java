@@ -22,11 +22,7 @@ public final class Attr {
 
   private Attr() {}
 
-  public static void write(MemorySegment s, long at, Attributes a) {
-    write(s, at, a, a.sizeBytes());
-  }
-
-  /** Encodes the attributes of a file whose allocated size differs from its length. */
+  /** Encodes the attributes. The allocated size may differ from the file's length. */
   public static void write(MemorySegment s, long at, Attributes a, long allocatedBytes) {
     StructFieldAccess.u64(s, at, a.inode());
     StructFieldAccess.u64(s, at + 8, a.sizeBytes());

@@ -27,10 +27,6 @@ public final class FuseReplyHeader {
     StructFieldAccess.u64(s, at + 8, unique);
   }
 
-  public static int length(MemorySegment s, long at) {
-    return StructFieldAccess.u32(s, at);
-  }
-
   public static int error(MemorySegment s, long at) {
     return StructFieldAccess.u32(s, at + 4);
   }

@@ -33,7 +33,7 @@ final class KernelVersionsTest {
           (method, arguments) ->
               method.equals("delegations") ? Optional.of(new StubDelegations()) : Optional.empty());
   private final FuseOperationDispatcher fuseOperationDispatcher =
-      new FuseOperationDispatcher(calls.fs(), CACHING, InstantSource.system());
+      new FuseOperationDispatcher(calls.fs(), CACHING, InstantSource.system(), true);
   private final FakeFuseKernel kernel = new FakeFuseKernel(fuseOperationDispatcher);
 
   private static final class StubDelegations implements Delegations {

@@ -45,7 +45,8 @@ class StaleInodesTest {
           new FuseOperationDispatcher(
               cluster.fs(),
               new KernelCachePolicy(SECOND, SECOND, KernelCacheTimeout.NONE, true, true),
-              () -> Instant.EPOCH));
+              () -> Instant.EPOCH,
+              true));
 
   @AfterEach
   void end() {

@@ -254,7 +254,7 @@ class FuseReplyLayoutTest {
     Attributes a = new Attributes(inode, mode, ids, ids, ~ids, ids, size, 0, t, t, t);
     MemorySegment m = dirty(Attr.BYTES);
 
-    Attr.write(m, 0, a);
+    Attr.write(m, 0, a, a.sizeBytes());
 
     assertThat(Attr.read(m, 0)).isEqualTo(a);
   }

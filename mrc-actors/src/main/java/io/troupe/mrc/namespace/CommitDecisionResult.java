@@ -7,8 +7,8 @@ public sealed interface CommitDecisionResult {
   /** The transaction is committed with this reply. */
   record Committed(ReplyCacheEntry.Value answer) implements CommitDecisionResult {}
 
-  /** The transaction is not committed: another attempt has applied the change, with this reply. */
-  record AlreadyApplied(ReplyCacheEntry.Value answer) implements CommitDecisionResult {}
+  /** The transaction is not committed: another attempt has applied the change. */
+  record AlreadyApplied() implements CommitDecisionResult {}
 
   /** Another transaction has to end first. */
   record Blocked(TransactionId by) implements CommitDecisionResult {}

@@ -307,11 +307,6 @@ public final class NamespaceReader {
     }
   }
 
-  /** Whether the volume exists and is not being removed. */
-  public boolean isLive() {
-    return tables.head().filter(h -> !h.removing()).isPresent();
-  }
-
   /**
    * Returns files whose objects are to be deleted, after the given inode; 0 starts with the first.
    */

@@ -197,13 +197,8 @@ public final class NamespaceWriter {
   /**
    * Makes new files record their parent directory. Requires {@link
    * io.troupe.actors.directory.Protocol#GRANTS}.
-   */
-  public void recordParents() {
-    recordParents(inode -> {});
-  }
-
-  /**
-   * As {@link #recordParents()}, and reports each change to the names of a file without a parent.
+   *
+   * @param relinked receives each file without a parent whose names change
    */
   public void recordParents(LongConsumer relinked) {
     tables.recordParents(relinked);
@@ -364,7 +359,7 @@ public final class NamespaceWriter {
 
   /** Checks the operations' preconditions, to confirm that a read-only result is valid now. */
   public Result<Vote> confirm(TransactionId id, List<Share> operations) {
-    return twoPhaseCommitRecords.confirm(id, operations);
+    return twoPhaseCommitRecords.validate(id, operations);
   }
 
   /** Deletes a decision that all participants have applied. */
@@ -407,11 +402,11 @@ public final class NamespaceWriter {
   }
 
   public void removeHead() {
-    lifecycle.removeHead();
+    tables.removeHead();
   }
 
   public void removeGarbage(long inode) {
-    lifecycle.removeGarbage(inode);
+    tables.removeGarbage(inode);
   }
 
   // ---- creation

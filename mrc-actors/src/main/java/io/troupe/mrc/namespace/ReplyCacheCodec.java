@@ -45,7 +45,7 @@ public final class ReplyCacheCodec<T> {
               commitDecisionResult instanceof CommitDecisionResult.Committed committed
                   ? committed.answer()
                   : ReplyCacheEntry.Value.DONE,
-          (tables, value) -> Result.ok(new CommitDecisionResult.AlreadyApplied(value)));
+          (tables, value) -> Result.ok(new CommitDecisionResult.AlreadyApplied()));
 
   private final Function<T, ReplyCacheEntry.Value> toStored;
   private final BiFunction<PartitionTableReader, ReplyCacheEntry.Value, Result<T>> fromStored;

@@ -89,11 +89,6 @@ record TwoPhaseCommitRecords(
     };
   }
 
-  /** Checks the operations' preconditions without changing anything. */
-  Result<Vote> confirm(TransactionId id, List<Share> operations) {
-    return validate(id, operations);
-  }
-
   /** Deletes a decision that all participants have applied. */
   Result<Done> deleteDecision(TransactionId id) {
     tables.removeDecision(id);
@@ -102,7 +97,8 @@ record TwoPhaseCommitRecords(
 
   // ---- validation
 
-  private Result<Vote> validate(TransactionId id, List<Share> operations) {
+  /** Checks the operations' preconditions without changing anything. */
+  Result<Vote> validate(TransactionId id, List<Share> operations) {
     for (Share share : operations) {
       Optional<TransactionId> other = tables.conflictingTransaction(share, id);
       if (other.isPresent()) {

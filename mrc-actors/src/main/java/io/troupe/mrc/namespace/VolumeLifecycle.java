@@ -105,12 +105,4 @@ record VolumeLifecycle(PartitionTableWriter tables, FileTime now) {
     }
     return tables.clear(maxRecords) > 0;
   }
-
-  void removeHead() {
-    tables.removeHead();
-  }
-
-  void removeGarbage(long inode) {
-    tables.removeGarbage(inode);
-  }
 }

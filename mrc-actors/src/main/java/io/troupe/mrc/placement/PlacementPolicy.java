@@ -15,12 +15,7 @@ public interface PlacementPolicy {
    * @param loadMibPerSecond its recent disk throughput; for a replica set that of the busiest
    *     member, since each write goes to all
    */
-  record Candidate(OsdId osd, long freeBytes, int loadMibPerSecond) {
-    /** Creates an idle candidate. */
-    public Candidate(OsdId osd, long freeBytes) {
-      this(osd, freeBytes, 0);
-    }
-  }
+  record Candidate(OsdId osd, long freeBytes, int loadMibPerSecond) {}
 
   /**
    * Chooses distinct OSDs, in stripe order.

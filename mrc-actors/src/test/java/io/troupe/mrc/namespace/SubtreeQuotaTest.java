@@ -50,7 +50,7 @@ final class SubtreeQuotaTest {
     return volume
         .commit(
             n -> {
-              n.recordParents();
+              n.recordParents(inode -> {});
               return n.createFile(directory, name, 0644, Caller.ROOT, true);
             })
         .file()

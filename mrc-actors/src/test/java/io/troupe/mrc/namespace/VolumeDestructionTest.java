@@ -78,7 +78,7 @@ class VolumeDestructionTest {
       BatchOverlay overlay = new BatchOverlay(committed);
       more = change(partition(2), overlay).destroyStep(perStep);
       committed.commit(overlay);
-      assertThat(new NamespaceReader(partition(2), committed).isLive()).isFalse();
+      assertThat(new PartitionTableReader(partition(2), committed).isLive()).isFalse();
       assertThat(
               change(partition(2), new BatchOverlay(committed))
                   .initialize(new VolumePolicy(STRIPING, 0755, 0, 0)))

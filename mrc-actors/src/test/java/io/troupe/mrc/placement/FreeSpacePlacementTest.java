@@ -27,7 +27,7 @@ class FreeSpacePlacementTest {
     List<Candidate> all = new ArrayList<>();
     while (all.size() < count) {
       OsdId osd = new OsdId(new UUID(random.nextLong(), random.nextLong()));
-      all.add(new Candidate(osd, GIB + random.nextLong(GIB)));
+      all.add(new Candidate(osd, GIB + random.nextLong(GIB), 0));
     }
     return all;
   }
@@ -68,7 +68,7 @@ class FreeSpacePlacementTest {
   @Example
   void fullOsdsAreNotChosen() {
     List<Candidate> candidates = candidates(new Random(1), 3);
-    candidates.set(1, new Candidate(candidates.get(1).osd(), 1000));
+    candidates.set(1, new Candidate(candidates.get(1).osd(), 1000, 0));
 
     for (long inode = 0; inode < 100; inode++) {
       assertThat(placed(2, candidates, inode)).doesNotContain(candidates.get(1).osd());
@@ -80,8 +80,8 @@ class FreeSpacePlacementTest {
   @Example
   void filesSpreadByFreeSpace() {
     List<Candidate> candidates = candidates(new Random(2), 2);
-    candidates.set(0, new Candidate(candidates.get(0).osd(), 3 * GIB));
-    candidates.set(1, new Candidate(candidates.get(1).osd(), GIB));
+    candidates.set(0, new Candidate(candidates.get(0).osd(), 3 * GIB, 0));
+    candidates.set(1, new Candidate(candidates.get(1).osd(), GIB, 0));
     int first = 0;
     for (long inode = 0; inode < 10_000; inode++) {
       first += placed(1, candidates, inode).getFirst().equals(candidates.get(0).osd()) ? 1 : 0;

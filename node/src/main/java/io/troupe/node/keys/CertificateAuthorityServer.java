@@ -66,12 +66,6 @@ public final class CertificateAuthorityServer implements AutoCloseable {
     this.requestHandler = requestHandler;
   }
 
-  /** Listens on a free port, for a node with logins disabled. */
-  public static CertificateAuthorityServer open(
-      String node, TlsContext tlsContext, CaRequestHandler caRequestHandler) throws IOException {
-    return open(node, tlsContext, caRequestHandler, 0);
-  }
-
   /**
    * Listens on a free port.
    *

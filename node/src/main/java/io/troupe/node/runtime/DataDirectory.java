@@ -72,11 +72,6 @@ public final class DataDirectory implements AutoCloseable {
     this.lockFile = lockFile;
   }
 
-  /** Like {@link #open(Path, boolean, String)}, for a node that stores no file data. */
-  public static DataDirectory open(Path path) throws IOException {
-    return open(path, false, "");
-  }
-
   /**
    * Creates the directory if necessary, and locks it.
    *

@@ -288,7 +288,7 @@ final class CliErrorMessageTest {
   @Test
   void doctorReportsADataDirectoryThatOtherUsersCanEnter() throws IOException {
     Path data = dir.resolve("data");
-    DataDirectory.open(data).close();
+    DataDirectory.open(data, false, "").close();
     assertThat(run("doctor", "--port", "0", "--data", data.toString()).out())
         .contains("ok       permissions of data directory " + data);
 

@@ -148,8 +148,8 @@ final class DataDirectoryTest {
 
   @Test
   void belongsToOneNodeAtATime() throws IOException {
-    try (DataDirectory d = DataDirectory.open(dir)) {
-      assertThatThrownBy(() -> DataDirectory.open(d.root()))
+    try (DataDirectory d = DataDirectory.open(dir, false, "")) {
+      assertThatThrownBy(() -> DataDirectory.open(d.root(), false, ""))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("in use");
     }
@@ -311,22 +311,23 @@ final class DataDirectoryTest {
   void refusesAnInvalidNodeId() throws IOException {
     Files.writeString(dir.resolve("node.id"), "nonsense");
 
-    assertThatThrownBy(() -> DataDirectory.open(dir)).hasMessageContaining("nonsense");
+    assertThatThrownBy(() -> DataDirectory.open(dir, false, "")).hasMessageContaining("nonsense");
     Files.delete(dir.resolve("node.id"));
-    DataDirectory.open(dir).close();
+    DataDirectory.open(dir, false, "").close();
   }
 
   @Test
   void refusesAFile() throws IOException {
     Path file = Files.writeString(dir.resolve("f"), "");
 
-    assertThatThrownBy(() -> DataDirectory.open(file)).hasMessageContaining("not a directory");
+    assertThatThrownBy(() -> DataDirectory.open(file, false, ""))
+        .hasMessageContaining("not a directory");
   }
 
   /** This happens to a user without a home directory. */
   @Test
   void reportsAParentThatCannotBeCreated() {
-    assertThatThrownBy(() -> DataDirectory.open(Path.of("/proc/troupe/data")))
+    assertThatThrownBy(() -> DataDirectory.open(Path.of("/proc/troupe/data"), false, ""))
         .hasMessage(
             "cannot use the data directory /proc/troupe/data: /proc/troupe cannot be created");
   }

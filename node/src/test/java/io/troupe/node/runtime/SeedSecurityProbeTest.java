@@ -92,7 +92,7 @@ final class SeedSecurityProbeTest {
         new CaRequestHandler(by, issuedKeyRegistry, () -> true, LIFETIME, InstantSource.system());
     CertificateAuthorityServer certificateAuthorityServer =
         CertificateAuthorityServer.open(
-            "127.0.0.1:0", TlsContext.of(SecurityMode.TLS, tlsCredentials), caRequestHandler);
+            "127.0.0.1:0", TlsContext.of(SecurityMode.TLS, tlsCredentials), caRequestHandler, 0);
     running.add(certificateAuthorityServer);
     return new SecuredSeed(certificateAuthorityServer.address(), tlsCredentials);
   }

@@ -125,10 +125,6 @@ record FileIndexRecord(
         List.of());
   }
 
-  FileIndexRecord withMigrationState(MigrationState where) {
-    return withMigrationState(where, formerOsds);
-  }
-
   FileIndexRecord withMigrationState(MigrationState where, List<FormerOsd> before) {
     return new FileIndexRecord(
         truncateEpoch,

@@ -29,13 +29,17 @@ final class FileIndexRecordTest {
             r ->
                 Stream.of(
                     r,
-                    r.withMigrationState(new MigrationState.Local(2)),
-                    r.withMigrationState(new MigrationState.Incoming(3, Optional.empty())),
+                    r.withMigrationState(new MigrationState.Local(2), r.formerOsds()),
                     r.withMigrationState(
-                        new MigrationState.Incoming(3, Optional.of(OsdId.ofSet(4)))),
-                    r.withMigrationState(new MigrationState.Outgoing(4, OsdId.ofSet(5))),
+                        new MigrationState.Incoming(3, Optional.empty()), r.formerOsds()),
                     r.withMigrationState(
-                        new MigrationState.Migrated(6, OsdId.ofSet(7), new Synced(-8, 9), false)),
+                        new MigrationState.Incoming(3, Optional.of(OsdId.ofSet(4))),
+                        r.formerOsds()),
+                    r.withMigrationState(
+                        new MigrationState.Outgoing(4, OsdId.ofSet(5)), r.formerOsds()),
+                    r.withMigrationState(
+                        new MigrationState.Migrated(6, OsdId.ofSet(7), new Synced(-8, 9), false),
+                        r.formerOsds()),
                     r.withMigrationState(
                         new MigrationState.Migrated(6, OsdId.ofSet(7), new Synced(-8, 9), true),
                         List.of(
