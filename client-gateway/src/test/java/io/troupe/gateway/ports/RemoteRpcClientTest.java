@@ -1,5 +1,6 @@
 package io.troupe.gateway.ports;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -64,7 +65,7 @@ final class RemoteRpcClientTest {
               TlsContext.NONE, serializer, ConfigFactory.empty()),
           view::get,
           seedAddresses);
-  private final RemoteRpcClient port =
+  @AutoClose private final RemoteRpcClient port =
       new RemoteRpcClient(links, view, Optional.empty(), LONG, LONG, LONG);
   private volatile FakeNode master = a;
   private volatile FakeNode namedAsMaster = a;
@@ -161,10 +162,6 @@ final class RemoteRpcClientTest {
     view.update(new DirectoryView(new ViewVersion(1, 1), services, List.of(volume)));
   }
 
-  @AfterEach
-  void stop() {
-    port.close();
-  }
 
   private static Result<VolumeUsage> usageOf(FakeNode node) {
     return Result.ok(new VolumeUsage(node.number, 0));

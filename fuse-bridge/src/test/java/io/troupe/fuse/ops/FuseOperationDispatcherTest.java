@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.access.AsyncResults;
@@ -63,12 +64,8 @@ class FuseOperationDispatcherTest {
   private CompletableFuture<Void> handlerReturned = new CompletableFuture<>();
   private final FuseOperationDispatcher fuseOperationDispatcher =
       new FuseOperationDispatcher(calls.fs(), CACHING, () -> now, true);
-  private FakeFuseKernel kernel = new FakeFuseKernel(fuseOperationDispatcher);
+  @AutoClose private FakeFuseKernel kernel = new FakeFuseKernel(fuseOperationDispatcher);
 
-  @AfterEach
-  void end() {
-    kernel.close();
-  }
 
   private void serve(FuseRequestHandler other) {
     kernel.close();

@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
@@ -34,7 +35,7 @@ final class KernelVersionsTest {
               method.equals("delegations") ? Optional.of(new StubDelegations()) : Optional.empty());
   private final FuseOperationDispatcher fuseOperationDispatcher =
       new FuseOperationDispatcher(calls.fs(), CACHING, InstantSource.system(), true);
-  private final FakeFuseKernel kernel = new FakeFuseKernel(fuseOperationDispatcher);
+  @AutoClose private final FakeFuseKernel kernel = new FakeFuseKernel(fuseOperationDispatcher);
 
   private static final class StubDelegations implements Delegations {
     @Override
@@ -48,10 +49,6 @@ final class KernelVersionsTest {
     }
   }
 
-  @AfterEach
-  void end() {
-    kernel.close();
-  }
 
   private void boot(int minor) {
     assertThat(kernel.call(FuseOpcode.INIT, 0, 7, minor, 131072, -1, -1, new byte[44]).error())

@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
@@ -40,7 +41,7 @@ class StaleInodesTest {
                   ? Optional.of(CompletableFuture.completedFuture(Result.failed(Errno.ENOENT)))
                   : Optional.empty());
 
-  private final FakeFuseKernel kernel =
+  @AutoClose private final FakeFuseKernel kernel =
       new FakeFuseKernel(
           new FuseOperationDispatcher(
               cluster.fs(),
@@ -48,10 +49,6 @@ class StaleInodesTest {
               () -> Instant.EPOCH,
               true));
 
-  @AfterEach
-  void end() {
-    kernel.close();
-  }
 
   private int errorOf(int opcode, Object... parts) {
     return kernel.call(opcode, GONE, parts).error();

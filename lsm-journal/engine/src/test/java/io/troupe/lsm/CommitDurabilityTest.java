@@ -1,5 +1,6 @@
 package io.troupe.lsm;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.disk.SimLsmDisk;
@@ -28,7 +29,7 @@ class CommitDurabilityTest {
 
   private final AtomicLong clock = new AtomicLong(7);
   private final SimLsmDisk disk = new SimLsmDisk(1, 64 << 20);
-  private LsmEngine engine;
+  @AutoClose private LsmEngine engine;
   private Index index;
   private int number;
 
@@ -39,10 +40,6 @@ class CommitDurabilityTest {
     commit(1, Durability.SYNC);
   }
 
-  @AfterEach
-  void close() throws IOException {
-    engine.close();
-  }
 
   /** Large groups are inserted into the memtable during the sync. */
   @ParameterizedTest

@@ -1,5 +1,6 @@
 package io.troupe.lsm;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.compaction.Compaction;
@@ -25,7 +26,7 @@ class IntermediateLevelCompactionTest {
 
   private final SimLsmDisk disk = new SimLsmDisk(1, 1L << 30);
   private final Random random = new Random(5);
-  private LsmEngine engine;
+  @AutoClose private LsmEngine engine;
   private Index index;
 
   @BeforeEach
@@ -46,10 +47,6 @@ class IntermediateLevelCompactionTest {
             });
   }
 
-  @AfterEach
-  void close() throws IOException {
-    engine.close();
-  }
 
   @Test
   void keepsTombstonesAboveDeletedData() throws IOException {

@@ -1,5 +1,6 @@
 package io.troupe.lsm;
 
+import org.junit.jupiter.api.AutoClose;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class RangeDeleteTest {
 
   private final SimLsmDisk disk = new SimLsmDisk(1, 1L << 30);
-  private LsmEngine engine;
+  @AutoClose private LsmEngine engine;
   private Index index;
 
   @BeforeEach
@@ -30,10 +31,6 @@ class RangeDeleteTest {
     index = engine.index("a");
   }
 
-  @AfterEach
-  void close() throws IOException {
-    engine.close();
-  }
 
   @Test
   void dropsTablesThatAreCoveredWithoutReadingThem() throws IOException {

@@ -1,5 +1,6 @@
 package io.troupe.mrc.file;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
@@ -56,7 +57,7 @@ final class FileMigrationDriverTest {
   private static final long SIZE = 3L << 30;
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
   private static long views;
 
   private EntityProbes entityProbes;
@@ -67,10 +68,6 @@ final class FileMigrationDriverTest {
     node = MrcNodeFixture.start(dir);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void begin() {

@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Done;
@@ -55,7 +56,7 @@ final class DeletedFileReaperTest {
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
   private final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
   private EntityProbes entityProbes;
@@ -67,10 +68,6 @@ final class DeletedFileReaperTest {
     node = MrcNodeFixture.start(dir);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void spawn() {

@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -44,9 +45,9 @@ final class ExactlyOnceRetryTest {
   private static final UUID CLIENT = new UUID(9, 9);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
-  private VolumeEntityFixture volume;
+  @AutoClose private VolumeEntityFixture volume;
 
   @BeforeAll
   static void start() {
@@ -54,10 +55,6 @@ final class ExactlyOnceRetryTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void spawn() {
@@ -66,10 +63,6 @@ final class ExactlyOnceRetryTest {
             node, VolumeEntityFixture.settings(80, 10, MetadataDurability.ALWAYS));
   }
 
-  @AfterEach
-  void kill() {
-    volume.close();
-  }
 
   private static VolumeCommand once(int slot, long number, VolumeCommand.Repeatable change) {
     return new VolumeCommand.Once(

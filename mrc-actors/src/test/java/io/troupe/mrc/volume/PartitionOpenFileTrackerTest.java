@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -47,9 +48,9 @@ final class PartitionOpenFileTrackerTest {
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
-  private VolumeEntityFixture volume;
+  @AutoClose private VolumeEntityFixture volume;
   private OpenFileDriver clients;
 
   @BeforeAll
@@ -58,10 +59,6 @@ final class PartitionOpenFileTrackerTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void spawn() {
@@ -69,10 +66,6 @@ final class PartitionOpenFileTrackerTest {
     clients = new OpenFileDriver(volume);
   }
 
-  @AfterEach
-  void kill() {
-    volume.close();
-  }
 
   @Test
   void orphanIsDeletedOnLastClose() {

@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -86,7 +87,7 @@ final class RelaxedReadInterceptorTest {
   }
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
   private static int volumes;
 
   /** The local log position; negative if the records are not a valid state. */
@@ -106,10 +107,6 @@ final class RelaxedReadInterceptorTest {
     node = MrcNodeFixture.start(dir);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void spawn() {

@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -51,9 +52,9 @@ final class ReopenAfterRestartTest {
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
-  private VolumeEntityFixture volume;
+  @AutoClose private VolumeEntityFixture volume;
   private OpenFileDriver clients;
 
   @BeforeAll
@@ -62,10 +63,6 @@ final class ReopenAfterRestartTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void spawn() {
@@ -73,10 +70,6 @@ final class ReopenAfterRestartTest {
     clients = new OpenFileDriver(volume);
   }
 
-  @AfterEach
-  void kill() {
-    volume.close();
-  }
 
   @Test
   void eachStartHasItsOwnStableIncarnation() {

@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -40,9 +41,9 @@ final class VolumeDurabilityTest {
   private static final UUID CLIENT = new UUID(8, 8);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
-  private VolumeEntityFixture volume;
+  @AutoClose private VolumeEntityFixture volume;
   private long changes;
 
   @BeforeAll
@@ -51,20 +52,12 @@ final class VolumeDurabilityTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void spawn() {
     volume = VolumeEntityFixture.waiting(node, settings(MetadataDurability.INTERVAL));
   }
 
-  @AfterEach
-  void kill() {
-    volume.close();
-  }
 
   private static MrcSettings settings(MetadataDurability durability) {
     return VolumeEntityFixture.settings(100, 100, durability);

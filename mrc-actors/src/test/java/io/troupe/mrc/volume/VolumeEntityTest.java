@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -64,9 +65,9 @@ final class VolumeEntityTest {
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
-  private VolumeEntityFixture volume;
+  @AutoClose private VolumeEntityFixture volume;
 
   /** The number of upcoming commits that fail, by persistence id. */
   private static final Map<String, AtomicInteger> FAILING = new ConcurrentHashMap<>();
@@ -99,20 +100,12 @@ final class VolumeEntityTest {
         .route(id -> Optional.ofNullable(FAILING.get(id)).map(VolumeEntityTest::failing));
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
 
   @BeforeEach
   void spawn() {
     volume = VolumeEntityFixture.waiting(node, SETTINGS);
   }
 
-  @AfterEach
-  void kill() {
-    volume.close();
-  }
 
   // ---- batches
 

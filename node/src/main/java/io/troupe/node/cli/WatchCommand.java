@@ -56,13 +56,13 @@ final class WatchCommand implements Callable<Integer> {
         TroupeVolume volume = troupe.await(troupe.client().openVolume(mounted.mount().volume()))) {
       var unused = mounted.verifyAndStat(troupe, volume);
       try (TroupeWatch watch =
-          await(
+          DirectoryTreeWalker.await(
               since == null
                   ? volume.watch(mounted.inVolume())
                   : volume.watch(mounted.inVolume(), since))) {
         System.err.printf("Watching %s from %s%n", path, watch.cursor());
         while (!System.out.checkError()) { // until the reader closes the pipe
-          await(watch.nextExact())
+          DirectoryTreeWalker.await(watch.nextExact())
               .forEach(change -> System.out.println(json ? json(change) : line(change)));
         }
       }
@@ -70,14 +70,6 @@ final class WatchCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Waits without a timeout. */
-  private static <T> T await(CompletionStage<T> stage) throws InterruptedException {
-    try {
-      return stage.toCompletableFuture().get();
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof RuntimeException r ? r : new IllegalStateException(e);
-    }
-  }
 
   private static String kind(FileChange change) {
     return change.kind().name().toLowerCase(Locale.ROOT);

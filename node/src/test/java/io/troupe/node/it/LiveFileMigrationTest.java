@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.ClientCalls.get;
 import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static java.nio.file.StandardOpenOption.READ;
@@ -250,9 +251,6 @@ final class LiveFileMigrationTest {
     }
   }
 
-  private static <T> T get(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().join();
-  }
 
   private static void setReplicas(TroupeVolume volume, int copies) throws Exception {
     for (String path : SyncedWriteWorkload.paths()) {

@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.ClientCalls.writesAndReads;
+import static io.troupe.node.it.ClientCalls.get;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -35,22 +37,7 @@ final class LoginTest {
 
   @TempDir Path dir;
 
-  private static <T> T get(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().join();
-  }
 
-  private static boolean writesAndReads(TroupeVolume volume, String path) {
-    byte[] bytes = new byte[1 << 20];
-    new Random(path.hashCode()).nextBytes(bytes);
-    ByteBuffer read = ByteBuffer.allocate(bytes.length);
-    try (TroupeFile file = get(volume.create(path))) {
-      get(file.write(ByteBuffer.wrap(bytes), 0));
-      get(file.flush());
-      get(file.read(read, 0));
-    }
-    assertThat(read.array()).isEqualTo(bytes);
-    return true;
-  }
 
   /** Logs in and returns the path of the key. */
   private static Path logIn(SecuredClusterFixture cluster, String words) throws IOException {

@@ -46,11 +46,7 @@ final class MultiProcessClusterTest {
 
   private TroupeProcess node(
       NodeLaunchMode host, String name, String roles, int port, String... more) throws IOException {
-    List<String> args =
-        new ArrayList<>(List.of("node", "--roles", roles, "--data", dir.resolve(name).toString()));
-    args.addAll(List.of("--port", Integer.toString(port)));
-    args.addAll(List.of(more));
-    TroupeProcess p = host.start("is running", args);
+    TroupeProcess p = host.startNode(dir.resolve(name), roles, port, more);
     running.add(p);
     return p;
   }

@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import java.nio.file.Path;
+import java.util.ArrayList;
 import io.troupe.testkit.SuiteLength;
 import java.io.IOException;
 import java.util.List;
@@ -21,5 +23,13 @@ enum NodeLaunchMode {
     return this == TEST_JVM && !SuiteLength.isFull()
         ? TroupeProcess.startInJvm(readyMark, args)
         : TroupeProcess.start(readyMark, args);
+  }
+
+  /** Starts {@code troupe node} and returns once it is running. */
+  TroupeProcess startNode(Path data, String roles, int port, String... more) throws IOException {
+    List<String> args = new ArrayList<>(List.of("node", "--roles", roles, "--data", data.toString()));
+    args.addAll(List.of("--port", Integer.toString(port)));
+    args.addAll(List.of(more));
+    return start("is running", args);
   }
 }

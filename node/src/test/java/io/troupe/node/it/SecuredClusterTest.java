@@ -1,5 +1,8 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.ClientCalls.writesAndReads;
+import static io.troupe.node.it.MultiTenantClusterFixture.assertLoggedOnce;
+import static io.troupe.node.it.ClientCalls.get;
 import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -39,26 +42,8 @@ final class SecuredClusterTest {
 
   @TempDir Path dir;
 
-  private static <T> T get(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().join();
-  }
 
-  private static void writesAndReads(TroupeVolume volume, String path) {
-    byte[] bytes = new byte[1 << 20];
-    new Random(path.hashCode()).nextBytes(bytes);
-    ByteBuffer read = ByteBuffer.allocate(bytes.length);
-    try (TroupeFile file = get(volume.create(path))) {
-      get(file.write(ByteBuffer.wrap(bytes), 0));
-      get(file.flush());
-      get(file.read(read, 0));
-    }
-    assertThat(read.array()).isEqualTo(bytes);
-  }
 
-  private static void assertLoggedOnce(TroupeProcess node, String cause) {
-    Eventually.holds(cause, LIMIT, () -> node.output().contains(cause));
-    assertThat(node.output()).containsOnlyOnce(cause).doesNotContain("\tat ");
-  }
 
   @Test
   void admitsInvitedNodesAndClientsUntilRevoked() throws IOException {

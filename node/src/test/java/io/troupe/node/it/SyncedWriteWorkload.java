@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.ClientCalls.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.FsException;
@@ -122,7 +123,4 @@ final class SyncedWriteWorkload {
     }
   }
 
-  private static <T> T get(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().join();
-  }
 }

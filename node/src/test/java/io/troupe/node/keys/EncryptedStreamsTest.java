@@ -1,5 +1,6 @@
 package io.troupe.node.keys;
 
+import static io.troupe.node.keys.InMemoryOsd.transfers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -53,11 +54,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(120)
 final class EncryptedStreamsTest {
   private static final ClusterKeyFixture KEYS = new ClusterKeyFixture();
-  private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 3);
   private static final String TEXT = "what nobody else is to read. ";
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  private final Map<Long, byte[]> stored = new ConcurrentHashMap<>();
+  private final InMemoryOsd memory = new InMemoryOsd();
   private final List<AutoCloseable> open = new ArrayList<>();
   private final AtomicBoolean corruptNext = new AtomicBoolean();
   private volatile boolean sawPlaintext;
@@ -80,7 +80,7 @@ final class EncryptedStreamsTest {
 
   private StreamEndpoint osd(TlsContext tlsContext) throws IOException {
     ObjectStreamServer server =
-        ObjectStreamServer.start(settings(tlsContext), "127.0.0.1", this::serve);
+        ObjectStreamServer.start(settings(tlsContext), "127.0.0.1", memory);
     open.add(server);
     StreamEndpoint real = server.endpoint();
     return new StreamEndpoint(
@@ -98,17 +98,6 @@ final class EncryptedStreamsTest {
     return socket.getLocalPort();
   }
 
-  private void serve(ObjectRequest r, MemorySegment payload, ObjectResponder responder) {
-    if (!responder.begin()) {
-      return;
-    }
-    if (r.kind() == ObjectRequest.Kind.WRITE) {
-      stored.put(r.object(), payload.toArray(ValueLayout.JAVA_BYTE));
-      responder.ok(MemorySegment.NULL, 1);
-    } else {
-      responder.ok(MemorySegment.ofArray(Objects.requireNonNull(stored.get(r.object()))), 1);
-    }
-  }
 
   /** Relays datagrams until the socket is closed. */
   private void relay(DatagramSocket socket, SocketAddress osd) {
@@ -139,16 +128,6 @@ final class EncryptedStreamsTest {
         TEXT.repeat(length / TEXT.length() + 1).getBytes(StandardCharsets.UTF_8), length);
   }
 
-  private static boolean transfers(
-      ObjectStreamClient client,
-      StreamEndpoint osd,
-      ObjectRequest.Kind kind,
-      long object,
-      byte[] bytes) {
-    ObjectRequest request = new ObjectRequest(kind, FILE, object, 0, bytes.length, 0, 1);
-    return client.transfer(osd, request, MemorySegment.ofArray(bytes)).toCompletableFuture().join()
-        instanceof Result.Ok<TransferResult>;
-  }
 
   private static boolean writes(
       ObjectStreamClient client, StreamEndpoint osd, long object, int length) {
@@ -194,7 +173,7 @@ final class EncryptedStreamsTest {
   void sendsAnEncryptedMibInAtMost25SystemCalls() {
     ObjectStreamServer server =
         ObjectStreamServer.start(
-            settings(KEYS.security(SecurityMode.TLS)), "127.0.0.1", this::serve);
+            settings(KEYS.security(SecurityMode.TLS)), "127.0.0.1", memory);
     open.add(server);
     StreamEndpoint osd = server.endpoint().withHostId("elsewhere");
     ObjectStreamClient client = client(KEYS.security(SecurityMode.TLS));
@@ -218,9 +197,9 @@ final class EncryptedStreamsTest {
     corruptNext.set(true);
 
     assertThat(writes(client, osd, 1, 65_536)).isFalse();
-    assertThat(stored).doesNotContainKey(1L);
+    assertThat(memory.stored).doesNotContainKey(1L);
     Eventually.holds("written again", LIMIT, () -> writes(client, osd, 1, 65_536));
-    assertThat(stored.get(1L)).isEqualTo(content(65_536));
+    assertThat(memory.stored.get(1L)).isEqualTo(content(65_536));
   }
 
   @Test

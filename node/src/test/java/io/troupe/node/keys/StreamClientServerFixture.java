@@ -1,5 +1,6 @@
 package io.troupe.node.keys;
 
+import static io.troupe.node.keys.InMemoryOsd.transfers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -30,10 +31,8 @@ import org.agrona.CloseHelper;
 
 /** A stream client and an in-memory server that talk over UDP, with generous time-outs. */
 final class StreamClientServerFixture implements AutoCloseable {
-  private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 3);
   private static final int OBJECT_BYTES = 256 << 10;
 
-  private final Map<Long, byte[]> stored = new ConcurrentHashMap<>();
   private final ObjectStreamServer server;
   private final ObjectStreamClient client;
 
@@ -48,7 +47,7 @@ final class StreamClientServerFixture implements AutoCloseable {
         StreamSettings.of(
             config,
             mode == SecurityMode.NONE ? TlsContext.NONE : new ClusterKeyFixture().security(mode));
-    server = ObjectStreamServer.start(settings, "127.0.0.1", this::serve);
+    server = ObjectStreamServer.start(settings, "127.0.0.1", new InMemoryOsd());
     client = ObjectStreamClient.start(settings);
   }
 
@@ -66,32 +65,15 @@ final class StreamClientServerFixture implements AutoCloseable {
     byte[] written = new byte[OBJECT_BYTES];
     byte[] read = new byte[OBJECT_BYTES];
     new Random(object).nextBytes(written);
-    if (!transfers(osd, ObjectRequest.Kind.WRITE, object, written)
-        || !transfers(osd, ObjectRequest.Kind.READ, object, read)) {
+    if (!transfers(client, osd, ObjectRequest.Kind.WRITE, object, written)
+        || !transfers(client, osd, ObjectRequest.Kind.READ, object, read)) {
       return false;
     }
     assertThat(read).isEqualTo(written);
     return true;
   }
 
-  private boolean transfers(
-      StreamEndpoint osd, ObjectRequest.Kind kind, long object, byte[] bytes) {
-    ObjectRequest request = new ObjectRequest(kind, FILE, object, 0, bytes.length, 0, 1);
-    return client.transfer(osd, request, MemorySegment.ofArray(bytes)).toCompletableFuture().join()
-        instanceof Result.Ok<TransferResult>;
-  }
 
-  private void serve(ObjectRequest request, MemorySegment payload, ObjectResponder responder) {
-    if (!responder.begin()) {
-      return;
-    }
-    if (request.kind() == ObjectRequest.Kind.WRITE) {
-      stored.put(request.object(), payload.toArray(ValueLayout.JAVA_BYTE));
-      responder.ok(MemorySegment.NULL, 1);
-    } else {
-      responder.ok(MemorySegment.ofArray(Objects.requireNonNull(stored.get(request.object()))), 1);
-    }
-  }
 
   @Override
   public void close() {

@@ -1,5 +1,6 @@
 package io.troupe.node.login;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -59,7 +60,7 @@ final class LoginCommandTest {
   private static final String SECRET = "pässword with blanks ";
 
   private final List<Proof> presented = new CopyOnWriteArrayList<>();
-  private final LoginServerFixture server =
+  @AutoClose private final LoginServerFixture server =
       new LoginServerFixture(
           new Plugins(
               List.of((proof, now) -> check(proof)),
@@ -71,10 +72,6 @@ final class LoginCommandTest {
 
   LoginCommandTest() throws IOException {}
 
-  @AfterEach
-  void tearDown() {
-    server.close();
-  }
 
   private Verdict check(Proof proof) {
     presented.add(proof);

@@ -1,5 +1,7 @@
 package io.troupe.osd.store;
 
+import static io.troupe.osd.store.FileDataHandleSteps.done;
+import static io.troupe.osd.store.FileDataHandleSteps.fill;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,22 +37,12 @@ final class InlineDataTest {
 
   InlineDataTest() throws IOException {}
 
-  private static void fill(FileDataHandle f, int object, int at, int length, int value)
-      throws ObjectStoreException {
-    byte[] data = new byte[length];
-    Arrays.fill(data, (byte) value);
-    f.write(object, at, MemorySegment.ofArray(data));
-  }
 
   private byte[] read(FileDataHandle f, int object, int at, int length)
       throws ObjectStoreException {
     return f.content().locate(object, at, length).read(scratch).toArray(ValueLayout.JAVA_BYTE);
   }
 
-  private static void done(FileDataHandle f, CompletionStage<Void> commit) {
-    assertThat(commit.toCompletableFuture()).isCompleted();
-    f.committed();
-  }
 
   private FileDataHandle smallFile() throws ObjectStoreException {
     FileDataHandle f = store.open(FILE);

@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import static io.troupe.osd.store.FileDataHandleSteps.done;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,10 +32,6 @@ final class ManyFilesTest {
     return new FileId(VOLUME, inode);
   }
 
-  private static void done(FileDataHandle f, CompletionStage<Void> commit) {
-    assertThat(commit.toCompletableFuture()).isCompleted();
-    f.committed();
-  }
 
   private void write(long inode) throws ObjectStoreException {
     FileDataHandle f = store.open(file(inode));

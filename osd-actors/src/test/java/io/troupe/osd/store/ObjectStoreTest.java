@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import static io.troupe.osd.store.FileDataHandleSteps.described;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -178,11 +179,6 @@ final class ObjectStoreTest {
     assertContent(f, model);
   }
 
-  private static ReplicaDescription described(FileDataHandle f) throws ObjectStoreException {
-    FileUsageScan fileUsageScan = new FileUsageScan(f);
-    while (fileUsageScan.step()) {}
-    return fileUsageScan.result();
-  }
 
   @Test
   void strictSyncFlushesEarlierDeferredCommits() throws Exception {

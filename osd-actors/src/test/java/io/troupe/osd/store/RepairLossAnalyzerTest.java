@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import static io.troupe.osd.store.FileDataHandleSteps.done;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,10 +23,6 @@ final class RepairLossAnalyzerTest {
   private static final ReplicaLocation LOCATION =
       new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(SimObjectStore.OSD));
 
-  private static void done(FileDataHandle f, CompletionStage<Void> commit) {
-    assertThat(commit.toCompletableFuture()).isCompleted();
-    f.committed();
-  }
 
   /** The truncated but unpurged objects reappear, and must not be read as valid. */
   @Test

@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import static io.troupe.osd.store.FileDataHandleSteps.done;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.fs.ReplicaLocation;
@@ -48,13 +49,9 @@ final class StagingTest {
     System.arraycopy(data, 0, expected, offset, length);
   }
 
-  private static void commit(FileDataHandle objects, CompletionStage<Void> commit) {
-    assertThat(commit.toCompletableFuture()).isCompleted();
-    objects.committed();
-  }
 
   private void sync() {
-    commit(file, file.sync(Durability.SYNC));
+    done(file, file.sync(Durability.SYNC));
   }
 
   private void assertSurvivesPowerLoss() throws Exception {
@@ -176,9 +173,9 @@ final class StagingTest {
     write(0, 10 * BLOCK);
     sync();
 
-    commit(file, file.truncate(1, 6 * BLOCK + 1, LOCATION));
+    done(file, file.truncate(1, 6 * BLOCK + 1, LOCATION));
     assertThat(store.records().size("osd.inline")).isEqualTo(7);
-    commit(file, file.delete());
+    done(file, file.delete());
 
     assertThat(store.records().size("osd.inline")).isZero();
     assertThat(store.stagedBlocks()).isZero();
@@ -190,7 +187,7 @@ final class StagingTest {
       FileDataHandle other = store.open(new FileId(VOLUME, inode));
       other.allowStaging();
       other.write(0, 0, MemorySegment.ofArray(new byte[10 * BLOCK]));
-      commit(other, other.sync(Durability.SYNC));
+      done(other, other.sync(Durability.SYNC));
     }
 
     assertThat(store.stagedBlocks()).isEqualTo(BUDGET);
