@@ -281,24 +281,24 @@ class FuseMountTest {
     }
   }
 
-  private FileSystemInterceptor delayingWrites(CompletableFuture<Void> asked, CompletableFuture<Result<Integer>> later) {
-return new FileSystemInterceptor(
-            fs,
-            (m, a) -> {
-              if (m.equals("write")) {
-                asked.complete(null);
-                return Optional.of(later);
-              }
-              return Optional.empty();
-            });
-}
+  private FileSystemInterceptor delayingWrites(
+      CompletableFuture<Void> asked, CompletableFuture<Result<Integer>> later) {
+    return new FileSystemInterceptor(
+        fs,
+        (m, a) -> {
+          if (m.equals("write")) {
+            asked.complete(null);
+            return Optional.of(later);
+          }
+          return Optional.empty();
+        });
+  }
 
-@Test
-void slowRequestDoesNotBlockOthers() throws Exception {
+  @Test
+  void slowRequestDoesNotBlockOthers() throws Exception {
     CompletableFuture<Result<Integer>> later = new CompletableFuture<>();
     CompletableFuture<Void> asked = new CompletableFuture<>();
-    FileSystemInterceptor slow =
-        delayingWrites(asked, later);
+    FileSystemInterceptor slow = delayingWrites(asked, later);
     try (FuseMount mount = FuseMount.mount(slow.fs(), directory, settings("threads = 1"))) {
       Path d = mount.directory();
       Future<Path> write = executor.submit(() -> Files.write(d.resolve("a"), new byte[9]));
@@ -362,8 +362,7 @@ void slowRequestDoesNotBlockOthers() throws Exception {
   void closeWaitsForARequestInFlight() throws Exception {
     CompletableFuture<Result<Integer>> later = new CompletableFuture<>();
     CompletableFuture<Void> asked = new CompletableFuture<>();
-    FileSystemInterceptor slow =
-        delayingWrites(asked, later);
+    FileSystemInterceptor slow = delayingWrites(asked, later);
     FuseMount mount = FuseMount.mount(slow.fs(), directory, settings(""));
     Future<Path> write = executor.submit(() -> Files.write(directory.resolve("a"), new byte[9]));
     asked.get(10, TimeUnit.SECONDS);

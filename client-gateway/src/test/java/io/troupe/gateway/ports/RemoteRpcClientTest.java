@@ -1,6 +1,5 @@
 package io.troupe.gateway.ports;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -40,7 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -65,8 +64,11 @@ final class RemoteRpcClientTest {
               TlsContext.NONE, serializer, ConfigFactory.empty()),
           view::get,
           seedAddresses);
-  @AutoClose private final RemoteRpcClient port =
+
+  @AutoClose
+  private final RemoteRpcClient port =
       new RemoteRpcClient(links, view, Optional.empty(), LONG, LONG, LONG);
+
   private volatile FakeNode master = a;
   private volatile FakeNode namedAsMaster = a;
   private volatile boolean namesResolve = true;
@@ -161,7 +163,6 @@ final class RemoteRpcClientTest {
             .toList();
     view.update(new DirectoryView(new ViewVersion(1, 1), services, List.of(volume)));
   }
-
 
   private static Result<VolumeUsage> usageOf(FakeNode node) {
     return Result.ok(new VolumeUsage(node.number, 0));

@@ -1,6 +1,5 @@
 package io.troupe.fuse.ops;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.access.AsyncResults;
@@ -37,7 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,7 +64,6 @@ class FuseOperationDispatcherTest {
   private final FuseOperationDispatcher fuseOperationDispatcher =
       new FuseOperationDispatcher(calls.fs(), CACHING, () -> now, true);
   @AutoClose private FakeFuseKernel kernel = new FakeFuseKernel(fuseOperationDispatcher);
-
 
   private void serve(FuseRequestHandler other) {
     kernel.close();

@@ -1,6 +1,5 @@
 package io.troupe.fuse.ops;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
@@ -14,7 +13,7 @@ import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.gateway.delegation.Delegations;
 import java.time.InstantSource;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -48,7 +47,6 @@ final class KernelVersionsTest {
       return name.equals(Name.of("held")) ? Long.MAX_VALUE : 0;
     }
   }
-
 
   private void boot(int minor) {
     assertThat(kernel.call(FuseOpcode.INIT, 0, 7, minor, 131072, -1, -1, new byte[44]).error())

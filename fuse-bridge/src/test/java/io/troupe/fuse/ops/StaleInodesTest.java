@@ -1,6 +1,5 @@
 package io.troupe.fuse.ops;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
@@ -18,7 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -41,14 +40,14 @@ class StaleInodesTest {
                   ? Optional.of(CompletableFuture.completedFuture(Result.failed(Errno.ENOENT)))
                   : Optional.empty());
 
-  @AutoClose private final FakeFuseKernel kernel =
+  @AutoClose
+  private final FakeFuseKernel kernel =
       new FakeFuseKernel(
           new FuseOperationDispatcher(
               cluster.fs(),
               new KernelCachePolicy(SECOND, SECOND, KernelCacheTimeout.NONE, true, true),
               () -> Instant.EPOCH,
               true));
-
 
   private int errorOf(int opcode, Object... parts) {
     return kernel.call(opcode, GONE, parts).error();

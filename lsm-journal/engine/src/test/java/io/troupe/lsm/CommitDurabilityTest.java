@@ -1,6 +1,5 @@
 package io.troupe.lsm;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.disk.SimLsmDisk;
@@ -10,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,7 +38,6 @@ class CommitDurabilityTest {
     index = engine.index("a");
     commit(1, Durability.SYNC);
   }
-
 
   /** Large groups are inserted into the memtable during the sync. */
   @ParameterizedTest

@@ -1,6 +1,5 @@
 package io.troupe.lsm;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.compaction.Compaction;
@@ -11,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -46,7 +45,6 @@ class IntermediateLevelCompactionTest {
               assertThat(level.bytes()).isGreaterThan(100_000);
             });
   }
-
 
   @Test
   void keepsTombstonesAboveDeletedData() throws IOException {

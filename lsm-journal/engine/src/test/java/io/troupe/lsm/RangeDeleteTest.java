@@ -1,6 +1,5 @@
 package io.troupe.lsm;
 
-import org.junit.jupiter.api.AutoClose;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,7 +11,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +29,6 @@ class RangeDeleteTest {
     engine = SingleThreadedEngineDriver.open(disk, SingleThreadedEngineDriver.TINY);
     index = engine.index("a");
   }
-
 
   @Test
   void dropsTablesThatAreCoveredWithoutReadingThem() throws IOException {

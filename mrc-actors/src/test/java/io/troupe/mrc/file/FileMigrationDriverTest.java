@@ -1,6 +1,5 @@
 package io.troupe.mrc.file;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
@@ -41,7 +40,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,7 +66,6 @@ final class FileMigrationDriverTest {
   static void start() {
     node = MrcNodeFixture.start(dir);
   }
-
 
   @BeforeEach
   void begin() {

@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -32,8 +31,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,14 +53,12 @@ final class ExactlyOnceRetryTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-
   @BeforeEach
   void spawn() {
     volume =
         VolumeEntityFixture.serving(
             node, VolumeEntityFixture.settings(80, 10, MetadataDurability.ALWAYS));
   }
-
 
   private static VolumeCommand once(int slot, long number, VolumeCommand.Repeatable change) {
     return new VolumeCommand.Once(

@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -32,8 +31,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -59,13 +57,11 @@ final class PartitionOpenFileTrackerTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-
   @BeforeEach
   void spawn() {
     volume = VolumeEntityFixture.serving(node, SETTINGS);
     clients = new OpenFileDriver(volume);
   }
-
 
   @Test
   void orphanIsDeletedOnLastClose() {

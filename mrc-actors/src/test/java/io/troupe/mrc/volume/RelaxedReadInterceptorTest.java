@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -44,8 +43,8 @@ import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -106,7 +105,6 @@ final class RelaxedReadInterceptorTest {
   static void start() {
     node = MrcNodeFixture.start(dir);
   }
-
 
   @BeforeEach
   void spawn() {

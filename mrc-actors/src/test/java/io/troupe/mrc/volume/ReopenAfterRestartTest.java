@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,8 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -63,13 +61,11 @@ final class ReopenAfterRestartTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-
   @BeforeEach
   void spawn() {
     volume = VolumeEntityFixture.serving(node, SETTINGS);
     clients = new OpenFileDriver(volume);
   }
-
 
   @Test
   void eachStartHasItsOwnStableIncarnation() {

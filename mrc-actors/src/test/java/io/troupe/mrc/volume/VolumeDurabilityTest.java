@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,8 +26,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,12 +50,10 @@ final class VolumeDurabilityTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-
   @BeforeEach
   void spawn() {
     volume = VolumeEntityFixture.waiting(node, settings(MetadataDurability.INTERVAL));
   }
-
 
   private static MrcSettings settings(MetadataDurability durability) {
     return VolumeEntityFixture.settings(100, 100, durability);

@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -50,8 +49,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -100,12 +98,10 @@ final class VolumeEntityTest {
         .route(id -> Optional.ofNullable(FAILING.get(id)).map(VolumeEntityTest::failing));
   }
 
-
   @BeforeEach
   void spawn() {
     volume = VolumeEntityFixture.waiting(node, SETTINGS);
   }
-
 
   // ---- batches
 

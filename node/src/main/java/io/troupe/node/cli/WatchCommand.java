@@ -12,8 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -69,7 +67,6 @@ final class WatchCommand implements Callable<Integer> {
     }
     return 0;
   }
-
 
   private static String kind(FileChange change) {
     return change.kind().name().toLowerCase(Locale.ROOT);

@@ -27,7 +27,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -250,7 +249,6 @@ final class LiveFileMigrationTest {
           () -> get(fs.describe(inode)).orThrow().contains("1 objects"));
     }
   }
-
 
   private static void setReplicas(TroupeVolume volume, int copies) throws Exception {
     for (String path : SyncedWriteWorkload.paths()) {

@@ -1,25 +1,21 @@
 package io.troupe.node.it;
 
-import static io.troupe.node.it.ClientCalls.writesAndReads;
 import static io.troupe.node.it.ClientCalls.get;
+import static io.troupe.node.it.ClientCalls.writesAndReads;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.client.TroupeClient;
-import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.login.FakeOpenIdProvider;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Random;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,8 +32,6 @@ final class LoginTest {
   private static final String USER = "daemon";
 
   @TempDir Path dir;
-
-
 
   /** Logs in and returns the path of the key. */
   private static Path logIn(SecuredClusterFixture cluster, String words) throws IOException {

@@ -1,9 +1,9 @@
 package io.troupe.node.it;
 
-import java.nio.file.Path;
-import java.util.ArrayList;
 import io.troupe.testkit.SuiteLength;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Selects whether a test runs a node in its own process or in the test's JVM. */
@@ -27,7 +27,8 @@ enum NodeLaunchMode {
 
   /** Starts {@code troupe node} and returns once it is running. */
   TroupeProcess startNode(Path data, String roles, int port, String... more) throws IOException {
-    List<String> args = new ArrayList<>(List.of("node", "--roles", roles, "--data", data.toString()));
+    List<String> args =
+        new ArrayList<>(List.of("node", "--roles", roles, "--data", data.toString()));
     args.addAll(List.of("--port", Integer.toString(port)));
     args.addAll(List.of(more));
     return start("is running", args);

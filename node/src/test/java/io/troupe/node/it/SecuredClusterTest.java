@@ -1,8 +1,8 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.ClientCalls.get;
 import static io.troupe.node.it.ClientCalls.writesAndReads;
 import static io.troupe.node.it.MultiTenantClusterFixture.assertLoggedOnce;
-import static io.troupe.node.it.ClientCalls.get;
 import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,22 +13,18 @@ import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.PemCodec;
 import io.troupe.gateway.client.TroupeClient;
-import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.keys.CertificateAuthority;
 import io.troupe.node.keys.ClusterKeyFixture;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,9 +37,6 @@ final class SecuredClusterTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
 
   @TempDir Path dir;
-
-
-
 
   @Test
   void admitsInvitedNodesAndClientsUntilRevoked() throws IOException {

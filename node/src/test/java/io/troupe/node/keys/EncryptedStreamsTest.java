@@ -6,24 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.StreamEndpoint;
-import io.troupe.actors.errors.Result;
-import io.troupe.actors.id.FileId;
-import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsCredentials;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.StreamSettings;
-import io.troupe.actors.stream.TransferResult;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -37,10 +30,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.agrona.CloseHelper;
@@ -79,8 +69,7 @@ final class EncryptedStreamsTest {
   }
 
   private StreamEndpoint osd(TlsContext tlsContext) throws IOException {
-    ObjectStreamServer server =
-        ObjectStreamServer.start(settings(tlsContext), "127.0.0.1", memory);
+    ObjectStreamServer server = ObjectStreamServer.start(settings(tlsContext), "127.0.0.1", memory);
     open.add(server);
     StreamEndpoint real = server.endpoint();
     return new StreamEndpoint(
@@ -97,7 +86,6 @@ final class EncryptedStreamsTest {
     Thread.ofPlatform().daemon().start(() -> relay(socket, ClusterNode.socket(address)));
     return socket.getLocalPort();
   }
-
 
   /** Relays datagrams until the socket is closed. */
   private void relay(DatagramSocket socket, SocketAddress osd) {
@@ -127,7 +115,6 @@ final class EncryptedStreamsTest {
     return Arrays.copyOf(
         TEXT.repeat(length / TEXT.length() + 1).getBytes(StandardCharsets.UTF_8), length);
   }
-
 
   private static boolean writes(
       ObjectStreamClient client, StreamEndpoint osd, long object, int length) {
@@ -172,8 +159,7 @@ final class EncryptedStreamsTest {
   @Test
   void sendsAnEncryptedMibInAtMost25SystemCalls() {
     ObjectStreamServer server =
-        ObjectStreamServer.start(
-            settings(KEYS.security(SecurityMode.TLS)), "127.0.0.1", memory);
+        ObjectStreamServer.start(settings(KEYS.security(SecurityMode.TLS)), "127.0.0.1", memory);
     open.add(server);
     StreamEndpoint osd = server.endpoint().withHostId("elsewhere");
     ObjectStreamClient client = client(KEYS.security(SecurityMode.TLS));

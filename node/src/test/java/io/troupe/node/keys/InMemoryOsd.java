@@ -1,41 +1,30 @@
 package io.troupe.node.keys;
 
-import static org.assertj.core.api.Assertions.assertThat;
 
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.security.SecurityMode;
-import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
-import io.troupe.actors.stream.StreamSettings;
 import io.troupe.actors.stream.TransferResult;
-import io.troupe.node.config.ConfigurationLoader;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import org.agrona.CloseHelper;
 
 /** Serves object streams from a map. */
 final class InMemoryOsd implements ObjectStreamServer.RequestHandler {
-private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 3);
+  private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 3);
 
-final Map<Long, byte[]> stored = new ConcurrentHashMap<>();
+  final Map<Long, byte[]> stored = new ConcurrentHashMap<>();
 
   @Override
-public void onRequest(ObjectRequest request, MemorySegment payload, ObjectResponder responder) {
+  public void onRequest(ObjectRequest request, MemorySegment payload, ObjectResponder responder) {
     if (!responder.begin()) {
       return;
     }
@@ -47,7 +36,7 @@ public void onRequest(ObjectRequest request, MemorySegment payload, ObjectRespon
     }
   }
 
-/** Reads or writes a whole object, and returns whether that has succeeded. */
+  /** Reads or writes a whole object, and returns whether that has succeeded. */
   static boolean transfers(
       ObjectStreamClient client,
       StreamEndpoint osd,
@@ -58,5 +47,4 @@ public void onRequest(ObjectRequest request, MemorySegment payload, ObjectRespon
     return client.transfer(osd, request, MemorySegment.ofArray(bytes)).toCompletableFuture().join()
         instanceof Result.Ok<TransferResult>;
   }
-
 }

@@ -6,27 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.StreamEndpoint;
-import io.troupe.actors.errors.Result;
-import io.troupe.actors.id.FileId;
-import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.StreamSettings;
-import io.troupe.actors.stream.TransferResult;
 import io.troupe.node.config.ConfigurationLoader;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import org.agrona.CloseHelper;
 
 /** A stream client and an in-memory server that talk over UDP, with generous time-outs. */
@@ -72,8 +62,6 @@ final class StreamClientServerFixture implements AutoCloseable {
     assertThat(read).isEqualTo(written);
     return true;
   }
-
-
 
   @Override
   public void close() {

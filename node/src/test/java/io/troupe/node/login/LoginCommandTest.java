@@ -1,6 +1,5 @@
 package io.troupe.node.login;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -43,7 +42,7 @@ import org.bouncycastle.openssl.jcajce.JceOpenSSLPKCS8EncryptorBuilder;
 import org.bouncycastle.openssl.jcajce.JcePEMEncryptorBuilder;
 import org.bouncycastle.util.io.pem.PemObjectGenerator;
 import org.bouncycastle.util.io.pem.PemWriter;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,7 +59,9 @@ final class LoginCommandTest {
   private static final String SECRET = "pässword with blanks ";
 
   private final List<Proof> presented = new CopyOnWriteArrayList<>();
-  @AutoClose private final LoginServerFixture server =
+
+  @AutoClose
+  private final LoginServerFixture server =
       new LoginServerFixture(
           new Plugins(
               List.of((proof, now) -> check(proof)),
@@ -68,10 +69,10 @@ final class LoginCommandTest {
           "",
           new ClusterKeyFixture(),
           Duration.ZERO);
+
   @TempDir Path dir;
 
   LoginCommandTest() throws IOException {}
-
 
   private Verdict check(Proof proof) {
     presented.add(proof);

@@ -15,7 +15,6 @@ import io.troupe.lsm.StoreException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -37,12 +36,10 @@ final class InlineDataTest {
 
   InlineDataTest() throws IOException {}
 
-
   private byte[] read(FileDataHandle f, int object, int at, int length)
       throws ObjectStoreException {
     return f.content().locate(object, at, length).read(scratch).toArray(ValueLayout.JAVA_BYTE);
   }
-
 
   private FileDataHandle smallFile() throws ObjectStoreException {
     FileDataHandle f = store.open(FILE);

@@ -13,7 +13,6 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,7 +30,6 @@ final class ManyFilesTest {
   private static FileId file(long inode) {
     return new FileId(VOLUME, inode);
   }
-
 
   private void write(long inode) throws ObjectStoreException {
     FileDataHandle f = store.open(file(inode));

@@ -13,7 +13,6 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.ReplicaDescription;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.StoreException;
 import io.troupe.testkit.Eventually;
@@ -21,7 +20,6 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -45,12 +43,10 @@ final class ObjectStoreCommitTest {
 
   ObjectStoreCommitTest() throws IOException {}
 
-
   private byte[] read(FileDataHandle f, int object, int at, int length)
       throws ObjectStoreException {
     return f.content().locate(object, at, length).read(scratch).toArray(ValueLayout.JAVA_BYTE);
   }
-
 
   private FileDataHandle filled() throws ObjectStoreException {
     FileDataHandle f = store.open(FILE);
@@ -59,7 +55,6 @@ final class ObjectStoreCommitTest {
     }
     return f;
   }
-
 
   @Test
   void objectsBeyondTheCacheSizeStayAccessibleDuringTheirSync() throws Exception {

@@ -10,7 +10,6 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.ReplicaDescription;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Store;
@@ -178,7 +177,6 @@ final class ObjectStoreTest {
     }
     assertContent(f, model);
   }
-
 
   @Test
   void strictSyncFlushesEarlierDeferredCommits() throws Exception {

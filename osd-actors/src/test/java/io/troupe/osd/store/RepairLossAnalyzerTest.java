@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
 /** Tests index repairs that discard records which were committed together. */
@@ -22,7 +21,6 @@ final class RepairLossAnalyzerTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(7, 8)), 42);
   private static final ReplicaLocation LOCATION =
       new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(SimObjectStore.OSD));
-
 
   /** The truncated but unpurged objects reappear, and must not be read as valid. */
   @Test

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,7 +47,6 @@ final class StagingTest {
     file.write(offset / OBJECT, offset % OBJECT, MemorySegment.ofArray(data));
     System.arraycopy(data, 0, expected, offset, length);
   }
-
 
   private void sync() {
     done(file, file.sync(Durability.SYNC));
