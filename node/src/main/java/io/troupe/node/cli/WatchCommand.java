@@ -12,6 +12,8 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,18 +56,27 @@ final class WatchCommand implements Callable<Integer> {
         TroupeVolume volume = troupe.await(troupe.client().openVolume(mounted.mount().volume()))) {
       var unused = mounted.verifyAndStat(troupe, volume);
       try (TroupeWatch watch =
-          DirectoryTreeWalker.await(
+          await(
               since == null
                   ? volume.watch(mounted.inVolume())
                   : volume.watch(mounted.inVolume(), since))) {
         System.err.printf("Watching %s from %s%n", path, watch.cursor());
         while (!System.out.checkError()) { // until the reader closes the pipe
-          DirectoryTreeWalker.await(watch.nextExact())
+          await(watch.nextExact())
               .forEach(change -> System.out.println(json ? json(change) : line(change)));
         }
       }
     }
     return 0;
+  }
+
+  /** Waits without a timeout. */
+  private static <T> T await(CompletionStage<T> stage) throws InterruptedException {
+    try {
+      return stage.toCompletableFuture().get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException r ? r : new IllegalStateException(e);
+    }
   }
 
   private static String kind(FileChange change) {
