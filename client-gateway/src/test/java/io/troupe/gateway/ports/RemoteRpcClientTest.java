@@ -39,7 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -64,8 +64,11 @@ final class RemoteRpcClientTest {
               TlsContext.NONE, serializer, ConfigFactory.empty()),
           view::get,
           seedAddresses);
+
+  @AutoClose
   private final RemoteRpcClient port =
       new RemoteRpcClient(links, view, Optional.empty(), LONG, LONG, LONG);
+
   private volatile FakeNode master = a;
   private volatile FakeNode namedAsMaster = a;
   private volatile boolean namesResolve = true;
@@ -159,11 +162,6 @@ final class RemoteRpcClientTest {
             .map(record -> new ServiceStatus(record, true, 0))
             .toList();
     view.update(new DirectoryView(new ViewVersion(1, 1), services, List.of(volume)));
-  }
-
-  @AfterEach
-  void stop() {
-    port.close();
   }
 
   private static Result<VolumeUsage> usageOf(FakeNode node) {

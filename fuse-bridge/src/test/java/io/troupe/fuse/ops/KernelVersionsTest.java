@@ -13,7 +13,7 @@ import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.gateway.delegation.Delegations;
 import java.time.InstantSource;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -33,8 +33,8 @@ final class KernelVersionsTest {
           (method, arguments) ->
               method.equals("delegations") ? Optional.of(new StubDelegations()) : Optional.empty());
   private final FuseOperationDispatcher fuseOperationDispatcher =
-      new FuseOperationDispatcher(calls.fs(), CACHING, InstantSource.system());
-  private final FakeFuseKernel kernel = new FakeFuseKernel(fuseOperationDispatcher);
+      new FuseOperationDispatcher(calls.fs(), CACHING, InstantSource.system(), true);
+  @AutoClose private final FakeFuseKernel kernel = new FakeFuseKernel(fuseOperationDispatcher);
 
   private static final class StubDelegations implements Delegations {
     @Override
@@ -46,11 +46,6 @@ final class KernelVersionsTest {
     public long validNanos(long directory, Name name, long inode) {
       return name.equals(Name.of("held")) ? Long.MAX_VALUE : 0;
     }
-  }
-
-  @AfterEach
-  void end() {
-    kernel.close();
   }
 
   private void boot(int minor) {

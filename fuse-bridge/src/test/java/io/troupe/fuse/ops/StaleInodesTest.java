@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -40,17 +40,14 @@ class StaleInodesTest {
                   ? Optional.of(CompletableFuture.completedFuture(Result.failed(Errno.ENOENT)))
                   : Optional.empty());
 
+  @AutoClose
   private final FakeFuseKernel kernel =
       new FakeFuseKernel(
           new FuseOperationDispatcher(
               cluster.fs(),
               new KernelCachePolicy(SECOND, SECOND, KernelCacheTimeout.NONE, true, true),
-              () -> Instant.EPOCH));
-
-  @AfterEach
-  void end() {
-    kernel.close();
-  }
+              () -> Instant.EPOCH,
+              true));
 
   private int errorOf(int opcode, Object... parts) {
     return kernel.call(opcode, GONE, parts).error();

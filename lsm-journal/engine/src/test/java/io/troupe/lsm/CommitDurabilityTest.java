@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +28,7 @@ class CommitDurabilityTest {
 
   private final AtomicLong clock = new AtomicLong(7);
   private final SimLsmDisk disk = new SimLsmDisk(1, 64 << 20);
-  private LsmEngine engine;
+  @AutoClose private LsmEngine engine;
   private Index index;
   private int number;
 
@@ -37,11 +37,6 @@ class CommitDurabilityTest {
     engine = LsmEngine.open(disk, OPTIONS, SingleThreadedEngineDriver.NONE, clock::get);
     index = engine.index("a");
     commit(1, Durability.SYNC);
-  }
-
-  @AfterEach
-  void close() throws IOException {
-    engine.close();
   }
 
   /** Large groups are inserted into the memtable during the sync. */

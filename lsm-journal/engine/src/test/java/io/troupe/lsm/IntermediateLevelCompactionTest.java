@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +25,7 @@ class IntermediateLevelCompactionTest {
 
   private final SimLsmDisk disk = new SimLsmDisk(1, 1L << 30);
   private final Random random = new Random(5);
-  private LsmEngine engine;
+  @AutoClose private LsmEngine engine;
   private Index index;
 
   @BeforeEach
@@ -44,11 +44,6 @@ class IntermediateLevelCompactionTest {
               assertThat(level.level()).isEqualTo(LAST);
               assertThat(level.bytes()).isGreaterThan(100_000);
             });
-  }
-
-  @AfterEach
-  void close() throws IOException {
-    engine.close();
   }
 
   @Test

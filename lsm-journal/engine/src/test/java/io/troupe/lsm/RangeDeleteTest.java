@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -21,18 +21,13 @@ import org.junit.jupiter.api.Test;
 class RangeDeleteTest {
 
   private final SimLsmDisk disk = new SimLsmDisk(1, 1L << 30);
-  private LsmEngine engine;
+  @AutoClose private LsmEngine engine;
   private Index index;
 
   @BeforeEach
   void open() throws IOException {
     engine = SingleThreadedEngineDriver.open(disk, SingleThreadedEngineDriver.TINY);
     index = engine.index("a");
-  }
-
-  @AfterEach
-  void close() throws IOException {
-    engine.close();
   }
 
   @Test

@@ -40,7 +40,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,7 +56,7 @@ final class FileMigrationDriverTest {
   private static final long SIZE = 3L << 30;
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
   private static long views;
 
   private EntityProbes entityProbes;
@@ -65,11 +65,6 @@ final class FileMigrationDriverTest {
   @BeforeAll
   static void start() {
     node = MrcNodeFixture.start(dir);
-  }
-
-  @AfterAll
-  static void stop() {
-    node.close();
   }
 
   @BeforeEach

@@ -36,8 +36,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,7 +55,7 @@ final class DeletedFileReaperTest {
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
   private final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
   private EntityProbes entityProbes;
@@ -65,11 +65,6 @@ final class DeletedFileReaperTest {
   @BeforeAll
   static void start() {
     node = MrcNodeFixture.start(dir);
-  }
-
-  @AfterAll
-  static void stop() {
-    node.close();
   }
 
   @BeforeEach

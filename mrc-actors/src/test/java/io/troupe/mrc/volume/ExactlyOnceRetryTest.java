@@ -31,8 +31,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,9 +43,9 @@ final class ExactlyOnceRetryTest {
   private static final UUID CLIENT = new UUID(9, 9);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
-  private VolumeEntityFixture volume;
+  @AutoClose private VolumeEntityFixture volume;
 
   @BeforeAll
   static void start() {
@@ -54,21 +53,11 @@ final class ExactlyOnceRetryTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
-
   @BeforeEach
   void spawn() {
     volume =
         VolumeEntityFixture.serving(
             node, VolumeEntityFixture.settings(80, 10, MetadataDurability.ALWAYS));
-  }
-
-  @AfterEach
-  void kill() {
-    volume.close();
   }
 
   private static VolumeCommand once(int slot, long number, VolumeCommand.Repeatable change) {

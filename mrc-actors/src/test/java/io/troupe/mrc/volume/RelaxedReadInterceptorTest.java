@@ -43,8 +43,8 @@ import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -86,7 +86,7 @@ final class RelaxedReadInterceptorTest {
   }
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
   private static int volumes;
 
   /** The local log position; negative if the records are not a valid state. */
@@ -104,11 +104,6 @@ final class RelaxedReadInterceptorTest {
   @BeforeAll
   static void start() {
     node = MrcNodeFixture.start(dir);
-  }
-
-  @AfterAll
-  static void stop() {
-    node.close();
   }
 
   @BeforeEach

@@ -33,8 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,9 +50,9 @@ final class ReopenAfterRestartTest {
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
-  private VolumeEntityFixture volume;
+  @AutoClose private VolumeEntityFixture volume;
   private OpenFileDriver clients;
 
   @BeforeAll
@@ -62,20 +61,10 @@ final class ReopenAfterRestartTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
-
   @BeforeEach
   void spawn() {
     volume = VolumeEntityFixture.serving(node, SETTINGS);
     clients = new OpenFileDriver(volume);
-  }
-
-  @AfterEach
-  void kill() {
-    volume.close();
   }
 
   @Test

@@ -26,8 +26,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,9 +39,9 @@ final class VolumeDurabilityTest {
   private static final UUID CLIENT = new UUID(8, 8);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
-  private VolumeEntityFixture volume;
+  @AutoClose private VolumeEntityFixture volume;
   private long changes;
 
   @BeforeAll
@@ -51,19 +50,9 @@ final class VolumeDurabilityTest {
     node.online(VolumeEntityFixture.OSD);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
-
   @BeforeEach
   void spawn() {
     volume = VolumeEntityFixture.waiting(node, settings(MetadataDurability.INTERVAL));
-  }
-
-  @AfterEach
-  void kill() {
-    volume.close();
   }
 
   private static MrcSettings settings(MetadataDurability durability) {

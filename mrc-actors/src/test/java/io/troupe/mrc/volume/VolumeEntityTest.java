@@ -49,8 +49,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -64,9 +63,9 @@ final class VolumeEntityTest {
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
-  private static MrcNodeFixture node;
+  @AutoClose private static MrcNodeFixture node;
 
-  private VolumeEntityFixture volume;
+  @AutoClose private VolumeEntityFixture volume;
 
   /** The number of upcoming commits that fail, by persistence id. */
   private static final Map<String, AtomicInteger> FAILING = new ConcurrentHashMap<>();
@@ -99,19 +98,9 @@ final class VolumeEntityTest {
         .route(id -> Optional.ofNullable(FAILING.get(id)).map(VolumeEntityTest::failing));
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
-
   @BeforeEach
   void spawn() {
     volume = VolumeEntityFixture.waiting(node, SETTINGS);
-  }
-
-  @AfterEach
-  void kill() {
-    volume.close();
   }
 
   // ---- batches

@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.ClientCalls.get;
 import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static java.nio.file.StandardOpenOption.READ;
@@ -26,7 +27,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -248,10 +248,6 @@ final class LiveFileMigrationTest {
           Duration.ofSeconds(30),
           () -> get(fs.describe(inode)).orThrow().contains("1 objects"));
     }
-  }
-
-  private static <T> T get(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().join();
   }
 
   private static void setReplicas(TroupeVolume volume, int copies) throws Exception {

@@ -1,5 +1,8 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.ClientCalls.get;
+import static io.troupe.node.it.ClientCalls.writesAndReads;
+import static io.troupe.node.it.MultiTenantClusterFixture.assertLoggedOnce;
 import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,22 +13,18 @@ import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.PemCodec;
 import io.troupe.gateway.client.TroupeClient;
-import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.keys.CertificateAuthority;
 import io.troupe.node.keys.ClusterKeyFixture;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,27 +37,6 @@ final class SecuredClusterTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
 
   @TempDir Path dir;
-
-  private static <T> T get(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().join();
-  }
-
-  private static void writesAndReads(TroupeVolume volume, String path) {
-    byte[] bytes = new byte[1 << 20];
-    new Random(path.hashCode()).nextBytes(bytes);
-    ByteBuffer read = ByteBuffer.allocate(bytes.length);
-    try (TroupeFile file = get(volume.create(path))) {
-      get(file.write(ByteBuffer.wrap(bytes), 0));
-      get(file.flush());
-      get(file.read(read, 0));
-    }
-    assertThat(read.array()).isEqualTo(bytes);
-  }
-
-  private static void assertLoggedOnce(TroupeProcess node, String cause) {
-    Eventually.holds(cause, LIMIT, () -> node.output().contains(cause));
-    assertThat(node.output()).containsOnlyOnce(cause).doesNotContain("\tat ");
-  }
 
   @Test
   void admitsInvitedNodesAndClientsUntilRevoked() throws IOException {

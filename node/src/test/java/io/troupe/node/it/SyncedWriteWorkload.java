@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.ClientCalls.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.FsException;
@@ -12,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -120,9 +120,5 @@ final class SyncedWriteWorkload {
         assertThat(actual.array()).as("slot %d", slot).isEqualTo(synced[slot]);
       }
     }
-  }
-
-  private static <T> T get(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().join();
   }
 }

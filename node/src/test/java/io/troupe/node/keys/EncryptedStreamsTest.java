@@ -1,28 +1,22 @@
 package io.troupe.node.keys;
 
+import static io.troupe.node.keys.InMemoryOsd.transfers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.StreamEndpoint;
-import io.troupe.actors.errors.Result;
-import io.troupe.actors.id.FileId;
-import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsCredentials;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.StreamSettings;
-import io.troupe.actors.stream.TransferResult;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -36,10 +30,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.agrona.CloseHelper;
@@ -53,11 +44,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(120)
 final class EncryptedStreamsTest {
   private static final ClusterKeyFixture KEYS = new ClusterKeyFixture();
-  private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 3);
   private static final String TEXT = "what nobody else is to read. ";
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  private final Map<Long, byte[]> stored = new ConcurrentHashMap<>();
+  private final InMemoryOsd memory = new InMemoryOsd();
   private final List<AutoCloseable> open = new ArrayList<>();
   private final AtomicBoolean corruptNext = new AtomicBoolean();
   private volatile boolean sawPlaintext;
@@ -79,8 +69,7 @@ final class EncryptedStreamsTest {
   }
 
   private StreamEndpoint osd(TlsContext tlsContext) throws IOException {
-    ObjectStreamServer server =
-        ObjectStreamServer.start(settings(tlsContext), "127.0.0.1", this::serve);
+    ObjectStreamServer server = ObjectStreamServer.start(settings(tlsContext), "127.0.0.1", memory);
     open.add(server);
     StreamEndpoint real = server.endpoint();
     return new StreamEndpoint(
@@ -96,18 +85,6 @@ final class EncryptedStreamsTest {
     open.add(socket);
     Thread.ofPlatform().daemon().start(() -> relay(socket, ClusterNode.socket(address)));
     return socket.getLocalPort();
-  }
-
-  private void serve(ObjectRequest r, MemorySegment payload, ObjectResponder responder) {
-    if (!responder.begin()) {
-      return;
-    }
-    if (r.kind() == ObjectRequest.Kind.WRITE) {
-      stored.put(r.object(), payload.toArray(ValueLayout.JAVA_BYTE));
-      responder.ok(MemorySegment.NULL, 1);
-    } else {
-      responder.ok(MemorySegment.ofArray(Objects.requireNonNull(stored.get(r.object()))), 1);
-    }
   }
 
   /** Relays datagrams until the socket is closed. */
@@ -137,17 +114,6 @@ final class EncryptedStreamsTest {
   private static byte[] content(int length) {
     return Arrays.copyOf(
         TEXT.repeat(length / TEXT.length() + 1).getBytes(StandardCharsets.UTF_8), length);
-  }
-
-  private static boolean transfers(
-      ObjectStreamClient client,
-      StreamEndpoint osd,
-      ObjectRequest.Kind kind,
-      long object,
-      byte[] bytes) {
-    ObjectRequest request = new ObjectRequest(kind, FILE, object, 0, bytes.length, 0, 1);
-    return client.transfer(osd, request, MemorySegment.ofArray(bytes)).toCompletableFuture().join()
-        instanceof Result.Ok<TransferResult>;
   }
 
   private static boolean writes(
@@ -193,8 +159,7 @@ final class EncryptedStreamsTest {
   @Test
   void sendsAnEncryptedMibInAtMost25SystemCalls() {
     ObjectStreamServer server =
-        ObjectStreamServer.start(
-            settings(KEYS.security(SecurityMode.TLS)), "127.0.0.1", this::serve);
+        ObjectStreamServer.start(settings(KEYS.security(SecurityMode.TLS)), "127.0.0.1", memory);
     open.add(server);
     StreamEndpoint osd = server.endpoint().withHostId("elsewhere");
     ObjectStreamClient client = client(KEYS.security(SecurityMode.TLS));
@@ -218,9 +183,9 @@ final class EncryptedStreamsTest {
     corruptNext.set(true);
 
     assertThat(writes(client, osd, 1, 65_536)).isFalse();
-    assertThat(stored).doesNotContainKey(1L);
+    assertThat(memory.stored).doesNotContainKey(1L);
     Eventually.holds("written again", LIMIT, () -> writes(client, osd, 1, 65_536));
-    assertThat(stored.get(1L)).isEqualTo(content(65_536));
+    assertThat(memory.stored.get(1L)).isEqualTo(content(65_536));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import static io.troupe.osd.store.FileDataHandleSteps.done;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,7 +13,6 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,11 +29,6 @@ final class ManyFilesTest {
 
   private static FileId file(long inode) {
     return new FileId(VOLUME, inode);
-  }
-
-  private static void done(FileDataHandle f, CompletionStage<Void> commit) {
-    assertThat(commit.toCompletableFuture()).isCompleted();
-    f.committed();
   }
 
   private void write(long inode) throws ObjectStoreException {

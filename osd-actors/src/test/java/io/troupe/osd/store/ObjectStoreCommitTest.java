@@ -1,5 +1,8 @@
 package io.troupe.osd.store;
 
+import static io.troupe.osd.store.FileDataHandleSteps.described;
+import static io.troupe.osd.store.FileDataHandleSteps.done;
+import static io.troupe.osd.store.FileDataHandleSteps.fill;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,7 +13,6 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.ReplicaDescription;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.StoreException;
 import io.troupe.testkit.Eventually;
@@ -18,7 +20,6 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -42,21 +43,9 @@ final class ObjectStoreCommitTest {
 
   ObjectStoreCommitTest() throws IOException {}
 
-  private static void fill(FileDataHandle f, int object, int at, int length, int value)
-      throws ObjectStoreException {
-    byte[] data = new byte[length];
-    Arrays.fill(data, (byte) value);
-    f.write(object, at, MemorySegment.ofArray(data));
-  }
-
   private byte[] read(FileDataHandle f, int object, int at, int length)
       throws ObjectStoreException {
     return f.content().locate(object, at, length).read(scratch).toArray(ValueLayout.JAVA_BYTE);
-  }
-
-  private static void done(FileDataHandle f, CompletionStage<Void> commit) {
-    assertThat(commit.toCompletableFuture()).isCompleted();
-    f.committed();
   }
 
   private FileDataHandle filled() throws ObjectStoreException {
@@ -65,12 +54,6 @@ final class ObjectStoreCommitTest {
       fill(f, o, 0, OBJECT, o);
     }
     return f;
-  }
-
-  private static ReplicaDescription described(FileDataHandle f) throws ObjectStoreException {
-    FileUsageScan fileUsageScan = new FileUsageScan(f);
-    while (fileUsageScan.step()) {}
-    return fileUsageScan.result();
   }
 
   @Test

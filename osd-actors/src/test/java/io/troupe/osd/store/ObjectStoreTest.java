@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import static io.troupe.osd.store.FileDataHandleSteps.described;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,7 +10,6 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.ReplicaDescription;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Store;
@@ -176,12 +176,6 @@ final class ObjectStoreTest {
           .isEqualTo(Arrays.copyOfRange(model, o * OBJECT + at, o * OBJECT + at + n));
     }
     assertContent(f, model);
-  }
-
-  private static ReplicaDescription described(FileDataHandle f) throws ObjectStoreException {
-    FileUsageScan fileUsageScan = new FileUsageScan(f);
-    while (fileUsageScan.step()) {}
-    return fileUsageScan.result();
   }
 
   @Test
