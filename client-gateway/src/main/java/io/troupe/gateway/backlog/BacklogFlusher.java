@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Flushes one {@link MetadataBacklog} to the MRC when a batch is full, when a caller waits, or
- * after a short delay. Unanswered batches are resent for as long as the client lives. Thread-safe.
+ * after a short delay. Unanswered batches are resent for as long as the client lives. Confined to
+ * the gateway actor.
  */
 final class BacklogFlusher {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogFlusher.class);
@@ -39,7 +40,7 @@ final class BacklogFlusher {
 
   private record Waiter(long number, CompletableFuture<Result<Done>> done) {}
 
-  /** Asks that the batch with a certain change be synced. Guarded by the flusher's monitor. */
+  /** Asks that the batch with a certain change be synced. */
   private static final class SyncRequest {
     final long number;
 
@@ -62,7 +63,7 @@ final class BacklogFlusher {
   private boolean isScheduled;
   private boolean isClosed;
   private long pausedUntilNanos;
-  private volatile boolean isDirty;
+  private boolean isDirty;
   private final RefusedChangeTracker refused;
 
   /**
@@ -88,12 +89,12 @@ final class BacklogFlusher {
     return isDirty;
   }
 
-  synchronized boolean isAccepting() {
+  boolean isAccepting() {
     return !isClosed && context.timer().nanos() - pausedUntilNanos >= 0;
   }
 
   /** Stops accepting changes for a second. */
-  synchronized void pause() {
+  void pause() {
     pausedUntilNanos = context.timer().nanos() + Duration.ofSeconds(1).toNanos();
   }
 
@@ -101,7 +102,7 @@ final class BacklogFlusher {
    * Keeps the timestamps in a backlog monotonic if the clock goes back. Otherwise a later timestamp
    * would be mistaken for another client's change.
    */
-  synchronized FileTime notBeforeLast(FileTime now) {
+  FileTime notBeforeLast(FileTime now) {
     return backlog.lastTime().filter(last -> last.compareTo(now) > 0).orElse(now);
   }
 
@@ -109,7 +110,7 @@ final class BacklogFlusher {
    * Appends a change; returns false if the backlog rejects it. On success, call {@link
    * #sendOrSchedule}.
    */
-  synchronized boolean add(Foreseen change, boolean opens, Memo memo) {
+  boolean add(Foreseen change, boolean opens, Memo memo) {
     boolean isAdded =
         !isClosed
             && backlog.add(
@@ -130,30 +131,24 @@ final class BacklogFlusher {
    * A change that went to the MRC instead would wait for the whole backlog.
    */
   Optional<CompletionStage<?>> awaitCapacity() {
-    CompletableFuture<Result<Done>> done;
-    long leftNanos;
-    synchronized (this) {
-      if (!backlog.isFull() || isClosed) {
-        return Optional.empty();
-      }
-      leftNanos = backlog.nanosUntilOverdue(context.timer().nanos());
-      if (leftNanos <= 0) {
-        return Optional.empty();
-      }
-      done = new CompletableFuture<>();
-      waiters.add(new Waiter(backlog.first(), done));
+    if (!backlog.isFull() || isClosed) {
+      return Optional.empty();
     }
+    long leftNanos = backlog.nanosUntilOverdue(context.timer().nanos());
+    if (leftNanos <= 0) {
+      return Optional.empty();
+    }
+    CompletableFuture<Result<Done>> done = new CompletableFuture<>();
+    waiters.add(new Waiter(backlog.first(), done));
     context.timer().after(Duration.ofNanos(leftNanos), () -> done.complete(Result.ok(Done.DONE)));
     return Optional.of(done);
   }
 
-  /** Sends a batch now or after the delay. The caller must hold no monitor. */
+  /**
+   * Sends a batch now or after the delay. The caller must not hold the delegation cache's monitor.
+   */
   void sendOrSchedule() {
-    boolean isNow;
-    synchronized (this) {
-      isNow = backlog.size() >= MetadataBacklog.FULL_BATCH || !waiters.isEmpty();
-    }
-    if (isNow) {
+    if (backlog.size() >= MetadataBacklog.FULL_BATCH || !waiters.isEmpty()) {
       send();
     } else {
       scheduleSend();
@@ -161,45 +156,39 @@ final class BacklogFlusher {
   }
 
   private void scheduleSend() {
-    synchronized (this) {
-      if (isScheduled || !isDirty || isClosed) {
-        return;
-      }
-      isScheduled = true;
+    if (isScheduled || !isDirty || isClosed) {
+      return;
     }
+    isScheduled = true;
     context
         .timer()
         .after(
             DELAY,
             () -> {
-              synchronized (this) {
-                isScheduled = false;
-              }
+              isScheduled = false;
               send();
             });
   }
 
-  synchronized boolean closeLocally(long inode) {
+  boolean closeLocally(long inode) {
     return backlog.closeLocally(inode);
   }
 
-  synchronized boolean isUnsent(long inode) {
+  boolean isUnsent(long inode) {
     return backlog.isUnsent(inode);
   }
 
-  synchronized Set<Long> uncountedOpens() {
+  Set<Long> uncountedOpens() {
     return backlog.uncountedOpens();
   }
 
   /** Completes when the MRC has all changes queued so far, or the request times out. */
   CompletionStage<Result<Done>> flush() {
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
-    synchronized (this) {
-      if (!isDirty || isClosed) {
-        return CompletableFuture.completedFuture(isDirty ? closedError() : Result.ok(Done.DONE));
-      }
-      waiters.add(new Waiter(backlog.last(), done));
+    if (!isDirty || isClosed) {
+      return CompletableFuture.completedFuture(isDirty ? closedError() : Result.ok(Done.DONE));
     }
+    waiters.add(new Waiter(backlog.last(), done));
     send();
     return done;
   }
@@ -212,22 +201,18 @@ final class BacklogFlusher {
    *     in flight, or its batch was refused
    */
   CompletionStage<Result<Boolean>> flushAndSync() {
-    SyncRequest request;
-    synchronized (this) {
-      request = new SyncRequest(backlog.last());
-      syncRequests.add(request);
-    }
+    SyncRequest request = new SyncRequest(backlog.last());
+    syncRequests.add(request);
     return flush().thenApply(result -> finishSyncRequest(request, result));
   }
 
-  private synchronized Result<Boolean> finishSyncRequest(
-      SyncRequest request, Result<Done> flushed) {
+  private Result<Boolean> finishSyncRequest(SyncRequest request, Result<Done> flushed) {
     syncRequests.remove(request);
     return flushed.map(done -> request.isSynced);
   }
 
   /** Returns whether a batch that is about to be sent has to be synced. */
-  private synchronized boolean markSyncRequests(MetadataBacklog.Batch batch) {
+  private boolean markSyncRequests(MetadataBacklog.Batch batch) {
     for (SyncRequest request : syncRequests) {
       long index = request.number - batch.first();
       request.isSent = index >= 0 && index < batch.changes().size();
@@ -240,10 +225,7 @@ final class BacklogFlusher {
   }
 
   private void send() {
-    Optional<MetadataBacklog.Batch> next;
-    synchronized (this) {
-      next = isClosed ? Optional.empty() : backlog.nextBatch();
-    }
+    Optional<MetadataBacklog.Batch> next = isClosed ? Optional.empty() : backlog.nextBatch();
     if (next.isEmpty()) {
       return;
     }
@@ -294,17 +276,14 @@ final class BacklogFlusher {
               f.errno() == Errno.ESTALE ? Long.MAX_VALUE : 0; // the volume is gone
         };
     counting.forEach((number, counted) -> counted.accept(number <= upTo));
-    MetadataBacklog.BatchOutcome outcome;
-    synchronized (this) {
-      if (isClosed) {
-        return;
-      }
-      outcome = backlog.onReply(upTo);
-      boolean isClean = result instanceof Result.Ok<Taken>(Taken t) && t.conflicts().isEmpty();
-      for (SyncRequest request : syncRequests) {
-        request.isSynced |= request.isSent && isClean && request.number <= upTo;
-        request.isSent = false;
-      }
+    if (isClosed) {
+      return;
+    }
+    MetadataBacklog.BatchOutcome outcome = backlog.onReply(upTo);
+    boolean isClean = result instanceof Result.Ok<Taken>(Taken t) && t.conflicts().isEmpty();
+    for (SyncRequest request : syncRequests) {
+      request.isSynced |= request.isSent && isClean && request.number <= upTo;
+      request.isSent = false;
     }
     context.holder().handedOver(outcome.subjects());
     outcome.closed().forEach(context.opens().get()::close);
@@ -331,10 +310,8 @@ final class BacklogFlusher {
     boolean isCertain = taken.refusedFrom() != 0;
     refused.add(changes, isCertain);
     context.holder().misled(partition.number());
-    synchronized (this) {
-      // The answer to a recall ends the eviction, so it has to follow all dependent changes.
-      waiters.replaceAll(w -> new Waiter(backlog.last(), w.done()));
-    }
+    // The answer to a recall ends the eviction, so it has to follow all dependent changes.
+    waiters.replaceAll(w -> new Waiter(backlog.last(), w.done()));
     for (String why : taken.conflicts()) {
       LOG.error("partition={} event=conflict detail={}", partition, FileNameEncoding.quote(why));
     }
@@ -350,27 +327,22 @@ final class BacklogFlusher {
   }
 
   private void completeWaiters(Result<?> result) {
-    List<Waiter> ready;
-    synchronized (this) {
-      isDirty = backlog.size() > 0;
-      ready =
-          waiters.stream()
-              .filter(w -> result instanceof Result.Failed<?> || backlog.isFlushed(w.number()))
-              .toList();
-      waiters.removeAll(ready);
-    }
+    isDirty = backlog.size() > 0;
+    List<Waiter> ready =
+        waiters.stream()
+            .filter(w -> result instanceof Result.Failed<?> || backlog.isFlushed(w.number()))
+            .toList();
+    waiters.removeAll(ready);
     ready.forEach(w -> w.done().complete(result.map(taken -> Done.DONE)));
   }
 
   /** Stops flushing. The remaining changes are left for the next mount. */
   void close() {
-    synchronized (this) {
-      if (isClosed) {
-        return;
-      }
-      isClosed = true;
-      entry.putBack();
+    if (isClosed) {
+      return;
     }
+    isClosed = true;
+    entry.putBack();
     completeWaiters(closedError());
   }
 }

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * Detects bursts of metadata changes, for which write-back pays off. Buffering an isolated change
- * would cost more, and make other clients wait for this mount. Thread-safe.
+ * would cost more, and make other clients wait for this mount. Confined to the gateway actor.
  */
 final class ChangeBurstDetector {
   private static final long MAX_GAP_NANOS = Duration.ofSeconds(1).toNanos();
@@ -27,7 +27,7 @@ final class ChangeBurstDetector {
    *
    * @param counts false for a change that only results from other calls
    */
-  synchronized boolean isBurst(long nanos, boolean counts) {
+  boolean isBurst(long nanos, boolean counts) {
     if (nanos - lastNanos > MAX_GAP_NANOS) {
       count = 0;
     }

@@ -25,6 +25,7 @@ import io.troupe.gateway.succession.Memo;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +33,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 
 /**
  * Manages the backlogs of one client in one volume. No change is buffered before {@link #enable}.
- * Thread-safe.
+ * Confined to the gateway actor, except that the mounting thread calls {@code enable}.
  */
 public final class MetadataWriteBack {
   private static final Result<Done> OK = Result.ok(Done.DONE);
@@ -100,7 +100,7 @@ public final class MetadataWriteBack {
   private record Configuration(BacklogShelf store, ChangeBurstDetector pace) {}
 
   private final WriteBackContext context;
-  private final Map<Integer, Optional<PartitionState>> partitions = new ConcurrentHashMap<>();
+  private final Map<Integer, Optional<PartitionState>> partitions = new HashMap<>();
 
   private final RefusedChangeTracker refused = new RefusedChangeTracker();
   private volatile Optional<Configuration> configuration = Optional.empty();

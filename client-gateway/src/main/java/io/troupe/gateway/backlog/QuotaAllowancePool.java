@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
 /**
  * The quota that one partition has reserved for this mount's buffered changes; see {@link
  * VolumeCommand.Allow}. Files and bytes have separate allowances, since they run out at different
- * times. Thread-safe.
+ * times. Confined to the gateway actor.
  */
 final class QuotaAllowancePool {
   /**
@@ -70,7 +70,7 @@ final class QuotaAllowancePool {
   }
 
   /** Whether an allowance covers the cost now. */
-  synchronized boolean covers(Foreseen.Cost cost) {
+  boolean covers(Foreseen.Cost cost) {
     return valid(Key.of(cost)).filter(a -> covers(a.left, cost.amount())).isPresent();
   }
 
@@ -78,7 +78,7 @@ final class QuotaAllowancePool {
    * Draws the cost of a change, and adds the change to the backlog in the same step: an allowance
    * is returned only after all changes that used it were flushed.
    */
-  synchronized boolean draw(Foreseen.Cost cost, BooleanSupplier add) {
+  boolean draw(Foreseen.Cost cost, BooleanSupplier add) {
     Optional<Allowance> found = valid(Key.of(cost)).filter(a -> covers(a.left, cost.amount()));
     if (found.isEmpty() || !add.getAsBoolean()) {
       return false;
@@ -96,16 +96,13 @@ final class QuotaAllowancePool {
     if (!cost.hasKnownScope() || !covers(key.wanted(), cost.amount())) {
       return CompletableFuture.completedFuture(false);
     }
-    Allowance asked;
-    synchronized (this) {
-      Optional<Allowance> last =
-          valid(key).filter(a -> !a.isGranted.getNow(false) || covers(a.left, cost.amount()));
-      if (last.isPresent()) {
-        return last.get().isGranted;
-      }
-      asked = new Allowance(++lastNumber, context.timer().nanos());
-      latest.put(key, asked);
+    Optional<Allowance> last =
+        valid(key).filter(a -> !a.isGranted.getNow(false) || covers(a.left, cost.amount()));
+    if (last.isPresent()) {
+      return last.get().isGranted;
     }
+    Allowance asked = new Allowance(++lastNumber, context.timer().nanos());
+    latest.put(key, asked);
     // The gate checks permissions on the inode, so its buffered changes must reach the MRC first.
     CompletionStage<?> ready =
         context.cluster().isLimited() && context.holder().isDeferred(cost.inode())
@@ -134,17 +131,13 @@ final class QuotaAllowancePool {
 
   /** An allowance is also returned if the answer was lost. */
   private void onReply(Allowance asked, Amount given) {
-    synchronized (this) {
-      asked.left = given;
-    }
+    asked.left = given;
     context.timer().after(VolumeCommand.ALLOWANCE_VALIDITY, () -> returnUpTo(asked.number));
     asked.isGranted.complete(!given.isNone());
   }
 
   private void returnUpTo(long upTo) {
-    synchronized (this) {
-      latest.values().removeIf(a -> a.number <= upTo);
-    }
+    latest.values().removeIf(a -> a.number <= upTo);
     var unused =
         flusher
             .flush()

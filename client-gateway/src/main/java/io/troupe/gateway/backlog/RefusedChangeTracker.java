@@ -8,13 +8,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
  * The inodes and names whose buffered changes the MRC has refused, so that the programs that use
- * them get EIO and no others do. Thread-safe.
+ * them get EIO and no others do. Confined to the gateway actor.
  */
 public final class RefusedChangeTracker {
   /**
@@ -30,11 +29,11 @@ public final class RefusedChangeTracker {
   /** Names that a program believes to have created, and that may be another client's by now. */
   private final SequencedSet<EntryName> names = new LinkedHashSet<>();
 
-  private final AtomicLong batches = new AtomicLong();
+  private long batches;
   private Consumer<Set<Long>> listener = inodes -> {};
 
-  /** Sets the listener for the inodes of each refusal. It is called under this object's monitor. */
-  public synchronized void onRefusal(Consumer<Set<Long>> listener) {
+  /** Sets the listener for the inodes of each refusal. */
+  public void onRefusal(Consumer<Set<Long>> listener) {
     this.listener = listener;
   }
 
@@ -49,7 +48,7 @@ public final class RefusedChangeTracker {
 
   /** The number of batches with refused changes so far. */
   public long batches() {
-    return batches.get();
+    return batches;
   }
 
   /**
@@ -57,7 +56,7 @@ public final class RefusedChangeTracker {
    *
    * @param isCertain false if an older MRC has reported a conflict without naming the change
    */
-  synchronized void add(List<Deferred.Mutation> changes, boolean isCertain) {
+  void add(List<Deferred.Mutation> changes, boolean isCertain) {
     for (Deferred.Mutation change : changes) {
       change.guardedBy().forEach(inode -> remember(unreported, inode));
       remember(unreported, change.inode());
@@ -65,7 +64,7 @@ public final class RefusedChangeTracker {
         trackNames(change);
       }
     }
-    batches.incrementAndGet();
+    batches++;
     listener.accept(changes.stream().map(Deferred.Mutation::inode).collect(Collectors.toSet()));
   }
 
@@ -95,36 +94,26 @@ public final class RefusedChangeTracker {
 
   /** Whether the inode's creation was refused, so that every call on it fails. */
   public boolean isLost(long inode) {
-    if (batches() == 0) {
-      return false;
-    }
-    synchronized (this) {
-      return neverCreated.contains(inode);
-    }
+    return batches != 0 && neverCreated.contains(inode);
   }
 
   /** Whether no fsync of the inode has reported its refused changes yet. */
-  public synchronized boolean isUnreported(long inode) {
+  public boolean isUnreported(long inode) {
     return unreported.contains(inode);
   }
 
   /** The existing inodes for which {@link #isUnreported} holds. */
-  public synchronized List<Long> unreportedInodes() {
+  public List<Long> unreportedInodes() {
     return unreported.stream().filter(inode -> !neverCreated.contains(inode)).toList();
   }
 
   /** Returns and clears {@link #isUnreported}, for an fsync that reports the refusal now. */
-  public synchronized boolean takeUnreported(long inode) {
+  public boolean takeUnreported(long inode) {
     return unreported.remove(inode);
   }
 
   /** Forgets that the creation of a name was refused; returns whether it was. */
   boolean forgetName(long directory, Name name) {
-    if (batches() == 0) {
-      return false;
-    }
-    synchronized (this) {
-      return names.remove(new EntryName(directory, name));
-    }
+    return batches != 0 && names.remove(new EntryName(directory, name));
   }
 }

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Inode numbers and OSD placements that the MRC has reserved in advance for new inodes of one
- * partition. Thread-safe.
+ * partition. Confined to the gateway actor.
  */
 final class ReservedInodePool {
   /** Older placements may name OSDs that have become full or gone offline. */
@@ -41,7 +41,7 @@ final class ReservedInodePool {
     this.partition = partition;
   }
 
-  synchronized Optional<Forecast.Place> take() {
+  Optional<Forecast.Place> take() {
     if (!hasFresh() && next.isPresent()) {
       current = next.get();
       next = Optional.empty();
@@ -63,29 +63,24 @@ final class ReservedInodePool {
 
   /**
    * Asks for the next run once a quarter of the current one is used, so that no create waits while
-   * the MRC commits a batch. To be called without a monitor.
+   * the MRC commits a batch.
    */
   void prefetch() {
-    synchronized (this) {
-      if (hasPrefetched || next.isPresent() || taken <= current.placements().size() / 4) {
-        return;
-      }
-      hasPrefetched = true;
+    if (hasPrefetched || next.isPresent() || taken <= current.placements().size() / 4) {
+      return;
     }
+    hasPrefetched = true;
     var unused = requestMore();
   }
 
   /** Requests a run, unless a request is in flight; completes with whether one was granted. */
   CompletionStage<Boolean> requestMore() {
     CompletableFuture<Boolean> answered = new CompletableFuture<>();
-    long previous;
-    synchronized (this) {
-      if (!pendingRequest.isDone()) {
-        return pendingRequest;
-      }
-      pendingRequest = answered;
-      previous = next.orElse(current).last();
+    if (!pendingRequest.isDone()) {
+      return pendingRequest;
     }
+    pendingRequest = answered;
+    long previous = next.orElse(current).last();
     long nanos = context.timer().nanos();
     Instant when = context.clock().localInstant();
     CompletionStage<Result<Reserved>> answer =
@@ -98,14 +93,10 @@ final class ReservedInodePool {
             (result, failure) -> {
               if (result instanceof Result.Ok<Reserved>(Reserved given)) {
                 context.clock().onReply(when, given.at());
-                onReserved(given, nanos);
+                next = Optional.of(new Run(given.first(), given.places(), nanos));
               }
               answered.complete(result instanceof Result.Ok<Reserved>);
             });
     return answered;
-  }
-
-  private synchronized void onReserved(Reserved given, long nanos) {
-    next = Optional.of(new Run(given.first(), given.places(), nanos));
   }
 }

@@ -8,12 +8,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes one client's appends to one file. Each append carries a writer id and a sequence
  * number, so that the OSD recognizes a retry after a lost reply, and the next append overwrites a
- * failed one. Thread-safe.
+ * failed one. Confined to the gateway actor.
  */
 final class AppendQueue {
   /** Further appends are refused. The callers own the buffers of queued appends. */
@@ -29,37 +28,35 @@ final class AppendQueue {
   private boolean looping;
 
   /** Adopts the writer id and number under which a previous process began the current append. */
-  synchronized void resumeAs(long previousWriter, int appendNumber) {
+  void resumeAs(long previousWriter, int appendNumber) {
     writer = previousWriter;
     number = appendNumber;
   }
 
-  synchronized long writer() {
+  long writer() {
     return writer;
   }
 
   /** Returns the sequence number of the current append. */
-  synchronized int number() {
+  int number() {
     return number;
   }
 
   /**
    * Gives the current append a new number, so that all of it is written again at another offset.
    */
-  synchronized void renumber() {
+  void renumber() {
     number++;
   }
 
   /** Runs the append after all earlier ones have completed. */
   CompletionStage<Result<Long>> enqueue(Supplier<CompletionStage<Result<Long>>> append) {
     Append mine = new Append(append, new CompletableFuture<>());
-    synchronized (this) {
-      if (waiting.size() >= MAX_WAITING) {
-        return CompletableFuture.completedFuture(
-            Result.failed(Errno.EIO, "too many appends are queued for one file"));
-      }
-      waiting.add(mine);
+    if (waiting.size() >= MAX_WAITING) {
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EIO, "too many appends are queued for one file"));
     }
+    waiting.add(mine);
     runQueued();
     return mine.done();
   }
@@ -68,19 +65,20 @@ final class AppendQueue {
    * Uses a loop, because immediate replies would otherwise recurse as deep as the queue is long.
    */
   private void runQueued() {
-    synchronized (this) {
-      if (looping) {
-        return;
-      }
-      looping = true;
+    if (looping) {
+      return;
     }
-    for (Append next = next(); next != null; next = next()) {
+    looping = true;
+    while (!inFlight && !waiting.isEmpty()) {
+      inFlight = true;
+      Append next = waiting.remove();
       CompletableFuture<Result<Long>> done = next.done();
       next.begin()
           .get()
           .whenComplete(
               (result, failure) -> {
-                onCompleted(result);
+                inFlight = false;
+                number += result instanceof Result.Ok<Long> ? 1 : 0;
                 if (failure == null) {
                   done.complete(result);
                 } else {
@@ -89,19 +87,6 @@ final class AppendQueue {
                 runQueued();
               });
     }
-  }
-
-  private synchronized @Nullable Append next() {
-    if (inFlight || waiting.isEmpty()) {
-      looping = false;
-      return null;
-    }
-    inFlight = true;
-    return waiting.remove();
-  }
-
-  private synchronized void onCompleted(@Nullable Result<Long> result) {
-    inFlight = false;
-    number += result instanceof Result.Ok<Long> ? 1 : 0;
+    looping = false;
   }
 }

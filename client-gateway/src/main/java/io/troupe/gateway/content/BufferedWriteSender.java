@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The write-back state of one open file: puts writes into the journal, sends them to the OSDs, and
- * notifies waiters when they have arrived. Thread-safe.
+ * notifies waiters when they have arrived. Confined to the gateway actor.
  *
  * <p>No OSD begins a write after the delegation lease expires, when the MRC may give the file to
  * another client. If the lease generation ends, or an OSD refuses the truncate epoch or location,
@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * again, and the MRC shows no change after the last of them; otherwise they are discarded, and the
  * next call fails.
  *
- * <p>Events change the state under the monitor and then call {@link #pump}, which does the I/O and
- * completes the futures outside of it.
+ * <p>Events change the state and then call {@link #pump}. It finishes each state change before it
+ * sends requests and completes futures, because their continuations may call this class again.
  */
 final class BufferedWriteSender {
   private static final Logger LOG = LoggerFactory.getLogger(BufferedWriteSender.class);
@@ -86,7 +86,7 @@ final class BufferedWriteSender {
   private boolean isVerifying;
 
   /** Why writes were discarded, until a call has reported it. */
-  private volatile Optional<Result.Failed<Done>> error = Optional.empty();
+  private Optional<Result.Failed<Done>> error = Optional.empty();
 
   /** A journal entry that passes {@link #error} on to the next process. */
   private Optional<WriteMemoryBudget.Copy> lossMarker = Optional.empty();
@@ -106,12 +106,12 @@ final class BufferedWriteSender {
   // ---- accepting writes
 
   /**
-   * Puts a write into the journal; {@link #pump} follows. The lease is checked under the monitor,
-   * so a recall either prevents the write or waits for it.
+   * Puts a write into the journal; {@link #pump} follows. A recall either prevents the write or
+   * waits for it.
    *
    * @return false if the write has to be synchronous
    */
-  synchronized boolean add(
+  boolean add(
       WriteJournal journal,
       FileWriteState.Target target,
       long offset,
@@ -148,7 +148,7 @@ final class BufferedWriteSender {
    * Takes over the unacknowledged writes of a dead process, in their order. They are suspended
    * until the MRC has shown that the file is unchanged. {@link #pump} follows.
    */
-  synchronized void recover(List<WriteMemoryBudget.Copy> copies) {
+  void recover(List<WriteMemoryBudget.Copy> copies) {
     isSuspended = true;
     extents.recover(copies);
   }
@@ -158,16 +158,14 @@ final class BufferedWriteSender {
   /** Completes when the writes to a range are acknowledged or discarded; EIO after the timeout. */
   CompletionStage<Result<Done>> drain(WriteDrainReason reason, long from, long to) {
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
-    synchronized (this) {
-      long sequence = writeBack.isRuleEnabled(reason.rule) ? buffer.lastOverlapping(from, to) : 0;
-      if (sequence == 0 || (reason == WriteDrainReason.PUBLISH && !isMetadataAhead())) {
-        return CompletableFuture.completedFuture(OK);
-      }
-      if (reason != WriteDrainReason.BACKGROUND && sequence == buffer.lastSequence()) {
-        buffer.sealTail();
-      }
-      barriers.add(new Barrier(sequence, reason, backoff.now(), done));
+    long sequence = writeBack.isRuleEnabled(reason.rule) ? buffer.lastOverlapping(from, to) : 0;
+    if (sequence == 0 || (reason == WriteDrainReason.PUBLISH && !isMetadataAhead())) {
+      return CompletableFuture.completedFuture(OK);
     }
+    if (reason != WriteDrainReason.BACKGROUND && sequence == buffer.lastSequence()) {
+      buffer.sealTail();
+    }
+    barriers.add(new Barrier(sequence, reason, backoff.now(), done));
     pump();
     return done;
   }
@@ -182,23 +180,21 @@ final class BufferedWriteSender {
 
   /** Sends the newest extent without waiting for a write that would join it. */
   void sendTail() {
-    synchronized (this) {
-      buffer.sealTail();
-    }
+    buffer.sealTail();
     pump();
   }
 
   /** Whether this is a closed small file, whose data the next batch of the backlog sends. */
-  synchronized boolean isSentWithBacklog() {
+  boolean isSentWithBacklog() {
     return earlySizeBytes > 0 && hasTail() && leases.hasBufferedChanges(inode);
   }
 
-  synchronized boolean hasTail() {
+  boolean hasTail() {
     return buffer.tail().isPresent();
   }
 
   /** Whether that time would look like a later write by another client. */
-  synchronized boolean isAfterLastWrite(FileTime time) {
+  boolean isAfterLastWrite(FileTime time) {
     return extents.isAfterLastWrite(time);
   }
 
@@ -206,7 +202,7 @@ final class BufferedWriteSender {
    * Before an fsync: if one small write is all that its OSD has to sync, that write carries the
    * sync, and the MRC may commit the size at the same time.
    */
-  synchronized void attachSync() {
+  void attachSync() {
     buffer
         .tail()
         .filter(tail -> buffer.oldest().equals(Optional.of(tail)))
@@ -225,7 +221,7 @@ final class BufferedWriteSender {
   // ---- small files
 
   /** Whether a close may return now; if so, the next report includes the buffered writes. */
-  synchronized boolean closesInBackground() {
+  boolean closesInBackground() {
     if (!smallFile.isComplete()
         || content.sizeBytes() > SmallFileWriteTracker.MAX_FILE_BYTES
         || error.isPresent()
@@ -241,38 +237,29 @@ final class BufferedWriteSender {
   }
 
   /** A change bypasses the journal. */
-  synchronized void bypassed() {
+  void bypassed() {
     smallFile.abandon();
   }
 
   /** Call before a sync is sent to an OSD, and run the result when that sync has succeeded. */
-  synchronized Runnable beginSync(OsdId osd) {
+  Runnable beginSync(OsdId osd) {
     long upTo = smallFile.lastNumber();
-    return () -> {
-      synchronized (this) {
-        smallFile.synced(osd, upTo);
-      }
-    };
+    return () -> smallFile.synced(osd, upTo);
   }
 
   // ---- errors
 
   /** Returns the error of discarded writes once. */
   Optional<Result.Failed<Done>> takeError() {
-    if (error.isEmpty()) {
-      return Optional.empty();
-    }
-    synchronized (this) {
-      Optional<Result.Failed<Done>> taken = error;
-      error = Optional.empty();
-      lossMarker.ifPresent(WriteMemoryBudget.Copy::close);
-      lossMarker = Optional.empty();
-      return taken;
-    }
+    Optional<Result.Failed<Done>> taken = error;
+    error = Optional.empty();
+    lossMarker.ifPresent(WriteMemoryBudget.Copy::close);
+    lossMarker = Optional.empty();
+    return taken;
   }
 
   /** Records a loss; takes over the copy, which stays in the journal until a call reports it. */
-  synchronized void recordLoss(WriteMemoryBudget.Copy copy, Errno errno, String detail) {
+  void recordLoss(WriteMemoryBudget.Copy copy, Errno errno, String detail) {
     if (error.isPresent()) {
       copy.close();
       return;
@@ -288,7 +275,7 @@ final class BufferedWriteSender {
   }
 
   /** Discards all buffered writes. The cause is empty if the file was deleted. */
-  synchronized void discard(Optional<Result.Failed<?>> cause) {
+  void discard(Optional<Result.Failed<?>> cause) {
     buffer
         .oldest()
         .ifPresent(e -> content.bufferDiscarded(extents.truncateEpoch(), e.sizeBeforeBytes));
@@ -323,30 +310,25 @@ final class BufferedWriteSender {
 
   // ---- sending
 
-  /** Does all that the state allows. One thread at a time loops, so answers do not nest calls. */
+  /**
+   * Does all that the state allows. Only the outermost call loops, so immediate replies do not nest
+   * calls.
+   */
   void pump() {
-    synchronized (this) {
-      if (isPumping) {
-        return;
-      }
-      isPumping = true;
+    if (isPumping) {
+      return;
     }
-    boolean isIdle = false;
+    isPumping = true;
     try {
       for (List<Runnable> effects = step(); !effects.isEmpty(); effects = step()) {
         effects.forEach(Runnable::run);
       }
-      isIdle = true;
     } finally {
-      if (!isIdle) {
-        synchronized (this) {
-          isPumping = false;
-        }
-      }
+      isPumping = false;
     }
   }
 
-  private synchronized List<Runnable> step() {
+  private List<Runnable> step() {
     List<Runnable> effects = new ArrayList<>();
     if (!buffer.isEmpty() && !writeBack.isClosed()) {
       if (hasLostLease()) {
@@ -367,7 +349,6 @@ final class BufferedWriteSender {
         .takePause()
         .ifPresent(pause -> effects.add(() -> writeBack.after(pause, this::endPause)));
     releaseBarriers(effects);
-    isPumping = !effects.isEmpty();
     return effects;
   }
 
@@ -453,7 +434,7 @@ final class BufferedWriteSender {
   }
 
   /** Returns whether the write is kept for a replay. */
-  private synchronized boolean acknowledged(
+  private boolean acknowledged(
       Extent extent, OsdId osd, ObjectRequest request, TransferResult transfer) {
     extents.acknowledged(extent);
     backoff.succeeded();
@@ -474,7 +455,7 @@ final class BufferedWriteSender {
   }
 
   /** Returns whether the MRC should be asked if the file has moved from an unreachable OSD. */
-  private synchronized boolean refused(Extent extent, Result.Failed<?> failure, boolean isAlive) {
+  private boolean refused(Extent extent, Result.Failed<?> failure, boolean isAlive) {
     if (extent.isDiscarded) {
       buffer.remove(extent);
       extents.release(extent);
@@ -517,9 +498,7 @@ final class BufferedWriteSender {
   }
 
   void endPause() {
-    synchronized (this) {
-      backoff.endPause();
-    }
+    backoff.endPause();
     pump();
   }
 
@@ -573,9 +552,7 @@ final class BufferedWriteSender {
                       ? writeBack.becomeSoleWriter(open.file(), toClaim.get().attributes())
                       : CompletableFuture.completedFuture(OK),
               claimed -> {
-                synchronized (this) {
-                  isVerifying = false;
-                }
+                isVerifying = false;
                 pump();
                 writeBack.wakeWriters();
               });
@@ -583,8 +560,7 @@ final class BufferedWriteSender {
   }
 
   /** Returns the file if it is unchanged, but this client was not its sole writer throughout. */
-  private synchronized Optional<FileDescription> verified(
-      long soleWriterSince, Result<FileDescription> reply) {
+  private Optional<FileDescription> verified(long soleWriterSince, Result<FileDescription> reply) {
     if (!isSuspended || writeBack.isClosed()) {
       return Optional.empty();
     }

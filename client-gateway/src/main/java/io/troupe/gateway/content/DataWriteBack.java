@@ -27,12 +27,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * Write-back for the files of one volume. A write to a file that this mount holds exclusively
  * returns when it is in the journal, and a {@link BufferedWriteSender} takes it to the OSDs. Every
- * other write waits for the buffered ones and then for its OSDs. Thread-safe.
+ * other write waits for the buffered ones and then for its OSDs. Confined to the gateway actor,
+ * except that the mounting thread calls {@link #useJournal} and {@link #onRollback}.
  */
 public final class DataWriteBack {
   /** How long a partial object waits for the next write; the timer may add a tenth of a second. */
@@ -49,7 +49,7 @@ public final class DataWriteBack {
   private final Predicate<OsdId> hasAmpleSpace;
   private final Set<WriteBackSafetyRule> rules;
 
-  // Each under its own monitor; insertion order keeps simulations repeatable.
+  // Insertion order keeps simulations repeatable.
   private final Map<OsdId, WriteWindow> windows = new LinkedHashMap<>();
   private final Set<BufferedWriteSender> lingering = new LinkedHashSet<>();
   private boolean isLingerTimerSet;
@@ -57,7 +57,7 @@ public final class DataWriteBack {
   private volatile Optional<WriteJournal> journal = Optional.empty();
   private volatile RollbackListener rollbacks = (inode, current) -> {};
   private volatile boolean isEnabled;
-  private volatile boolean isClosed;
+  private boolean isClosed;
 
   /**
    * Creates an instance that buffers nothing until it has a journal.
@@ -245,13 +245,9 @@ public final class DataWriteBack {
 
   /** One timer serves all files, so that small ones reach their OSD together. */
   private void linger(BufferedWriteSender sender) {
-    boolean isFirst;
-    synchronized (lingering) {
-      isFirst = !isLingerTimerSet;
+    lingering.add(sender);
+    if (!isLingerTimerSet) {
       isLingerTimerSet = true;
-      lingering.add(sender);
-    }
-    if (isFirst) {
       after(LINGER, () -> sendLingering(BufferedWriteSender::isSentWithBacklog));
     }
   }
@@ -261,19 +257,10 @@ public final class DataWriteBack {
   }
 
   private void sendLingering(Predicate<BufferedWriteSender> waits) {
-    List<BufferedWriteSender> due;
-    synchronized (lingering) {
-      due = List.copyOf(lingering);
-      lingering.clear();
-      isLingerTimerSet = false;
-    }
-    Map<Boolean, List<BufferedWriteSender>> waiting =
-        due.stream().collect(Collectors.partitioningBy(waits));
-    synchronized (lingering) {
-      lingering.addAll(waiting.getOrDefault(true, List.of()));
-    }
-    BatchingIo.together(
-        () -> waiting.getOrDefault(false, List.of()).forEach(BufferedWriteSender::sendTail));
+    isLingerTimerSet = false;
+    List<BufferedWriteSender> due = lingering.stream().filter(waits.negate()).toList();
+    due.forEach(lingering::remove);
+    BatchingIo.together(() -> due.forEach(BufferedWriteSender::sendTail));
   }
 
   // ---- life cycle
@@ -300,17 +287,12 @@ public final class DataWriteBack {
 
   /** Retries the writes that wait for a window, because their file may no longer be exclusive. */
   void wakeWriters() {
-    List<WriteWindow> all;
-    synchronized (windows) {
-      all = List.copyOf(windows.values());
-    }
+    List<WriteWindow> all = List.copyOf(windows.values());
     all.forEach(window -> window.takeWaiting(true).forEach(Runnable::run));
   }
 
   WriteWindow window(OsdId osd) {
-    synchronized (windows) {
-      return windows.computeIfAbsent(osd, o -> new WriteWindow());
-    }
+    return windows.computeIfAbsent(osd, o -> new WriteWindow());
   }
 
   boolean mayBuffer(long inode) {

@@ -3,8 +3,8 @@ package io.troupe.gateway.content;
 /**
  * The state of a client's delegations, as data write-back needs it. A <i>lease generation</i> is an
  * unbroken series of delegation leases from a partition. Within it, the MRC gives no other client
- * access to a file before this client has answered a recall. Thread-safe; implementations call no
- * code of this package.
+ * access to a file before this client has answered a recall. Implementations call no code of this
+ * package.
  */
 public interface FileDelegationView {
   /** The id by which the MRCs know this client. */

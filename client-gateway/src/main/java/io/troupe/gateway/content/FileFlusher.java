@@ -19,12 +19,12 @@ import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.succession.UnsyncedLog;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Syncs writes on their OSDs, detects lost writes, and reports file sizes to the MRC. Executes the
  * steps of each file's {@link FlushStateMachine}, and the syncs in {@link PendingSyncTracker}.
- * Thread-safe.
+ * Confined to the gateway actor.
  */
 public final class FileFlusher {
   private static final Logger LOG = LoggerFactory.getLogger(FileFlusher.class);
@@ -65,7 +65,7 @@ public final class FileFlusher {
   private final MigratedFileSync former;
   private final Optional<MetadataWriteBack> backlogs;
   private final PendingSyncTracker pendingSyncTracker = new PendingSyncTracker();
-  private final Set<OsdId> confirming = ConcurrentHashMap.newKeySet();
+  private final Set<OsdId> confirming = new HashSet<>();
 
   /**
    * Creates the flusher for all files of a volume.

@@ -15,8 +15,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Tracks the offset up to which this client may write to one file of a volume with quotas.
- * Thread-safe.
+ * Tracks the offset up to which this client may write to one file of a volume with quotas. Confined
+ * to the gateway actor.
  */
 final class FileQuotaVoucher {
   /** Unused quota is returned after this time, because another writer may need it. */
@@ -44,7 +44,7 @@ final class FileQuotaVoucher {
   }
 
   /** Whether a write may end at that offset. If so, the range counts as used. */
-  synchronized boolean admits(int truncateEpoch, long end) {
+  boolean admits(int truncateEpoch, long end) {
     boolean fits = truncateEpoch == epoch && end <= limitBytes;
     if (fits) {
       used = Math.max(used, end);
@@ -73,27 +73,22 @@ final class FileQuotaVoucher {
       Function<VoucherRequest, CompletionStage<Result<Voucher>>> ask,
       Consumer<VoucherRequest> returns,
       LongSupplier nanoClock) {
-    CompletableFuture<Result<Done>> mine = new CompletableFuture<>();
-    VoucherRequest request;
-    synchronized (this) {
-      if (pendingRequest.isPresent()) {
-        return pendingRequest
-            .get()
-            .thenApply(other -> isBusy(other) ? other : Result.ok(Done.DONE));
-      }
-      pendingRequest = Optional.of(mine);
-      if (truncateEpoch != epoch) {
-        limitBytes = 0;
-        used = 0;
-      }
-      runBegin = runBegin < 0 || runBegin > sizeBytes ? sizeBytes : runBegin;
-      request =
-          new VoucherRequest(
-              next(),
-              limitBytes,
-              Math.max(end, limitBytes),
-              Math.min(MAX_SPARE_BYTES, sizeBytes - runBegin));
+    if (pendingRequest.isPresent()) {
+      return pendingRequest.get().thenApply(other -> isBusy(other) ? other : Result.ok(Done.DONE));
     }
+    CompletableFuture<Result<Done>> mine = new CompletableFuture<>();
+    pendingRequest = Optional.of(mine);
+    if (truncateEpoch != epoch) {
+      limitBytes = 0;
+      used = 0;
+    }
+    runBegin = runBegin < 0 || runBegin > sizeBytes ? sizeBytes : runBegin;
+    VoucherRequest request =
+        new VoucherRequest(
+            next(),
+            limitBytes,
+            Math.max(end, limitBytes),
+            Math.min(MAX_SPARE_BYTES, sizeBytes - runBegin));
     var unused =
         ask.apply(request)
             .exceptionally(e -> Result.failed(Errno.EIO, e.toString()))
@@ -109,7 +104,7 @@ final class FileQuotaVoucher {
     return answer instanceof Result.Failed<?> f && f.errno() == Errno.EBUSY;
   }
 
-  private synchronized Optional<VoucherRequest> onReply(Result<Voucher> answer, long now) {
+  private Optional<VoucherRequest> onReply(Result<Voucher> answer, long now) {
     pendingRequest = Optional.empty();
     if (answer instanceof Result.Ok<Voucher>(Voucher given)) {
       used = given.truncateEpoch() == epoch ? used : 0;
@@ -121,7 +116,7 @@ final class FileQuotaVoucher {
   }
 
   /** Whether the MRC granted the voucher for a different truncate epoch. */
-  synchronized boolean isForOtherEpoch(int truncateEpoch) {
+  boolean isForOtherEpoch(int truncateEpoch) {
     return epoch >= 0 && epoch != truncateEpoch;
   }
 
@@ -130,7 +125,7 @@ final class FileQuotaVoucher {
   }
 
   /** Shrinks the voucher to its used part if that is due, and returns the request for the MRC. */
-  synchronized Optional<VoucherRequest> releaseSpare(long now, boolean immediately) {
+  Optional<VoucherRequest> releaseSpare(long now, boolean immediately) {
     if (pendingRequest.isPresent()
         || limitBytes <= used
         || !(immediately || now - grantedAtNanos > SPARE_RETENTION_NANOS)) {

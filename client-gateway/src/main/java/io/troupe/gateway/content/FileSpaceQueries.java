@@ -16,10 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Finds out which ranges of a file are allocated, and whether its OSDs have free space.
- * Thread-safe.
- */
+/** Finds out which ranges of a file are allocated, and whether its OSDs have free space. */
 public record FileSpaceQueries(ClusterPort cluster, Mrc mrc) {
   /** The timeout for determining a file's allocated size. */
   private static final int STAT_TIMEOUT_MILLIS = 500;

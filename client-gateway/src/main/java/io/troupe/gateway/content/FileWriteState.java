@@ -19,7 +19,10 @@ import java.util.function.Supplier;
 
 /**
  * The client's state of an open file that the cluster may not have yet: the size and time of its
- * writes, and the OSDs that have not synced them. It has no futures, clock or I/O. Thread-safe; the
+ * writes, and the OSDs that have not synced them. It has no futures, clock or I/O.
+ *
+ * <p>Thread-safe, because FUSE threads call {@link #overlay}, {@link #written}, {@link #isClean}
+ * and {@link #writesDone} outside the gateway actor, and {@code overlay} changes the state. The
  * fields that every read and write needs are readable without locking.
  */
 public final class FileWriteState {

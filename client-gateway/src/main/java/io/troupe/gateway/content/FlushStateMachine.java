@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides, for the flushes of one file, which servers to contact, what their replies mean, and
  * which callers wait for which flush. It has no futures, clock or I/O. Each call returns the next
- * steps, and the caller must deliver exactly one reply or failure for each request. Thread-safe.
+ * steps, and the caller must deliver exactly one reply or failure for each request. Confined to the
+ * gateway actor.
  *
  * <p>Flushes run one at a time. A caller that arrives during a flush must not succeed at once,
  * because that flush may still fail. A queued flush covers everything done before it starts, so
@@ -145,19 +146,16 @@ final class FlushStateMachine {
     }
   }
 
-  synchronized boolean isIdle() {
+  boolean isIdle() {
     return tasks.isEmpty() && !hasConcurrentReport;
   }
 
-  /**
-   * Whether nothing is left to flush or report. The check is atomic, since a flush may fail at any
-   * time.
-   */
-  synchronized boolean isClean() {
+  /** Whether nothing is left to flush or report. */
+  boolean isClean() {
     return isIdle() && content.isClean();
   }
 
-  synchronized List<FlushStep> flush(FlushLevel level, Consumer<Result<Done>> callback) {
+  List<FlushStep> flush(FlushLevel level, Consumer<Result<Done>> callback) {
     if (tasks.size() > 1 && tasks.getLast() instanceof Task.Flush last && last.covers(level)) {
       last.waiting().add(callback);
       if (level == FlushLevel.CLOSE && last.level() == FlushLevel.DATASYNC) {
@@ -176,7 +174,7 @@ final class FlushStateMachine {
   }
 
   /** Queues an action. No flush runs from its start until {@link #endExclusive}. */
-  synchronized List<FlushStep> runExclusively(Runnable begin) {
+  List<FlushStep> runExclusively(Runnable begin) {
     return queue(new Task.Exclusive(begin));
   }
 
@@ -189,7 +187,7 @@ final class FlushStateMachine {
     return steps;
   }
 
-  synchronized List<FlushStep> endExclusive() {
+  List<FlushStep> endExclusive() {
     List<FlushStep> steps = new ArrayList<>(3);
     tasks.remove();
     begin(steps);
@@ -337,7 +335,7 @@ final class FlushStateMachine {
   // ---- replies
 
   /** The writes that were buffered when the flush began are at their OSDs, or are lost. */
-  synchronized List<FlushStep> onDrained(Result<Done> reply) {
+  List<FlushStep> onDrained(Result<Done> reply) {
     isDraining = false;
     List<FlushStep> steps = new ArrayList<>(3);
     if (reply instanceof Result.Ok<Done> && tasks.getFirst() instanceof Task.Flush f) {
@@ -353,7 +351,7 @@ final class FlushStateMachine {
   }
 
   /** Handles an OSD's reply to a sync. */
-  synchronized List<FlushStep> onSynced(OsdId osd, Result<Synced> reply) {
+  List<FlushStep> onSynced(OsdId osd, Result<Synced> reply) {
     SyncRequest q = syncRequests.get(osd);
     List<FlushStep> steps = new ArrayList<>(3);
     if (q == null) {
@@ -407,7 +405,7 @@ final class FlushStateMachine {
    *
    * @param reply the incarnation that now has the writes, or EEXIST if some cannot be replayed
    */
-  synchronized List<FlushStep> onReplayed(OsdId osd, Result<Long> reply) {
+  List<FlushStep> onReplayed(OsdId osd, Result<Long> reply) {
     SyncRequest q = Objects.requireNonNull(syncRequests.get(osd), "no sync was sent to the OSD");
     List<FlushStep> steps = new ArrayList<>(3);
     boolean lost = content.uncommitted().takeLoss(osd);
@@ -431,7 +429,7 @@ final class FlushStateMachine {
   /**
    * Handles the MRC's reply to a size report. An accepted report stands even if the flush fails.
    */
-  synchronized List<FlushStep> onReported(Result<Attributes> reply) {
+  List<FlushStep> onReported(Result<Attributes> reply) {
     FileWriteState.SizeReport made = Objects.requireNonNull(report, "nothing was reported");
     report = null;
     if (reply instanceof Result.Ok<Attributes>(Attributes a)) {
@@ -455,7 +453,7 @@ final class FlushStateMachine {
    * Reports the size while a flush still waits for OSDs, so that slow OSDs do not hide it from
    * other clients.
    */
-  synchronized List<FlushStep> reportDuringFlush() {
+  List<FlushStep> reportDuringFlush() {
     if (!(tasks.peek() instanceof Task.Flush)
         || report != null
         || isVerifyingMrc
@@ -468,7 +466,7 @@ final class FlushStateMachine {
   }
 
   /** Handles the MRC's reply to a sync, which covers all changes that preceded the request. */
-  synchronized List<FlushStep> onMetadataSynced(Result<Done> reply) {
+  List<FlushStep> onMetadataSynced(Result<Done> reply) {
     List<FlushStep> steps = new ArrayList<>(3);
     if (reply instanceof Result.Ok<Done> && !isSizeDurable()) {
       send(new FlushStep.GetAttributes(), steps);
@@ -481,7 +479,7 @@ final class FlushStateMachine {
   /**
    * Checks the MRC's attributes after a sync, and repeats the size report if the MRC has lost it.
    */
-  synchronized List<FlushStep> onAttributes(Result<Attributes> reply) {
+  List<FlushStep> onAttributes(Result<Attributes> reply) {
     isVerifyingMrc = false;
     List<FlushStep> steps = new ArrayList<>(3);
     if (reply instanceof Result.Ok<Attributes>(Attributes a)) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks when a file's size or location was last fetched from the MRC. Other clients may have
- * changed it since, without a notification. Thread-safe.
+ * changed it since, without a notification. Confined to the gateway actor.
  */
 final class MetadataRefreshThrottle {
   /** Writers report to the MRC once a second, so more frequent refreshes would gain nothing. */
@@ -19,7 +19,7 @@ final class MetadataRefreshThrottle {
   /** A request whose reply is shared by all callers that arrive while it is in flight. */
   record Request(long askedNanos, CompletableFuture<Result<Done>> reply) {}
 
-  private volatile long refreshedNanos;
+  private long refreshedNanos;
   private boolean wasDue;
   private @Nullable Request inFlight;
 
@@ -29,7 +29,7 @@ final class MetadataRefreshThrottle {
   }
 
   /** True at the first call, and then at most once in {@link #MAX_AGE}. */
-  synchronized boolean isDue(long nowNanos) {
+  boolean isDue(long nowNanos) {
     boolean isDue = !wasDue || isStale(nowNanos);
     if (isDue) {
       wasDue = true;
@@ -45,14 +45,11 @@ final class MetadataRefreshThrottle {
   /** Sends a request, or returns the one in flight. */
   Request refresh(long nowNanos, Supplier<CompletionStage<Result<Done>>> ask) {
     CompletableFuture<Done> begin = new CompletableFuture<>();
-    Request mine;
-    synchronized (this) {
-      if (inFlight != null && !inFlight.reply().isDone()) {
-        return inFlight;
-      }
-      mine = new Request(nowNanos, begin.thenCompose(now -> ask.get()));
-      inFlight = mine;
+    if (inFlight != null && !inFlight.reply().isDone()) {
+      return inFlight;
     }
+    Request mine = new Request(nowNanos, begin.thenCompose(now -> ask.get()));
+    inFlight = mine;
     begin.complete(Done.DONE);
     return mine;
   }

@@ -353,17 +353,17 @@ public record OpenFileIo(
   /** The end of the file. Used by one attempt at a time. */
   private static final class AppendPosition implements WritePosition {
     private final FileWriteState known;
-    private volatile long offset;
+    private long offset;
 
     /**
      * A lower bound of the file size or, if {@link #isReserved}, the offset reserved for this
      * append.
      */
-    private volatile long end;
+    private long end;
 
-    private volatile boolean isReserved;
+    private boolean isReserved;
 
-    private volatile int epoch = -1;
+    private int epoch = -1;
 
     private final Memo memo;
 

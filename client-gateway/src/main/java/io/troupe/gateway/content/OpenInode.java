@@ -13,7 +13,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The state that all of this client's handles of a file share. Thread-safe. */
+/**
+ * The state that all of this client's handles of a file share. Confined to the gateway actor,
+ * except for {@link #file} and {@link #content}.
+ */
 public final class OpenInode {
   private final FileId file;
   private final FileWriteState content;
@@ -31,7 +34,7 @@ public final class OpenInode {
   private final PendingSyncTracker pendingSyncTracker;
 
   /** Created with the first buffered write. */
-  private volatile Optional<BufferedWriteSender> sender = Optional.empty();
+  private Optional<BufferedWriteSender> sender = Optional.empty();
 
   private boolean hasBypassedJournal;
   private int handles;
@@ -91,7 +94,7 @@ public final class OpenInode {
     return sender;
   }
 
-  synchronized BufferedWriteSender sender(DataWriteBack writeBack) {
+  BufferedWriteSender sender(DataWriteBack writeBack) {
     if (sender.isEmpty()) {
       BufferedWriteSender created = new BufferedWriteSender(writeBack, this);
       if (hasBypassedJournal) {
@@ -152,9 +155,7 @@ public final class OpenInode {
 
   /** Records that the file's data changes without a buffered write. */
   public void bypassJournal() {
-    synchronized (this) {
-      hasBypassedJournal = true;
-    }
+    hasBypassedJournal = true;
     sender.ifPresent(BufferedWriteSender::bypassed);
   }
 
@@ -179,19 +180,19 @@ public final class OpenInode {
 
   // ---- handles
 
-  public synchronized void handleAdded() {
+  public void handleAdded() {
     handles++;
     releasedAt = null;
   }
 
-  public synchronized void handleRemoved(Instant now) {
+  public void handleRemoved(Instant now) {
     if (--handles == 0) {
       releasedAt = now;
     }
   }
 
   /** Returns when the last handle was released; empty while one is open. */
-  public synchronized Optional<Instant> releasedAt() {
+  public Optional<Instant> releasedAt() {
     return Optional.ofNullable(releasedAt);
   }
 

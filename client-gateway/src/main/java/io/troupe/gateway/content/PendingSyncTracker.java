@@ -12,12 +12,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Tracks the background syncs that closes did not wait for, until the data is known to be durable.
  * Also remembers the files that lost such data in a reboot of an OSD's machine, until the loss is
- * reported. Thread-safe; no I/O.
+ * reported. Confined to the gateway actor; no I/O.
  */
 final class PendingSyncTracker {
   /** Beyond this number the oldest losses are dropped, and their next fsync reports no error. */
@@ -46,10 +45,9 @@ final class PendingSyncTracker {
   private final LinkedHashMap<FileId, Integer> lost = new LinkedHashMap<>();
 
   /** Log entries of the previous process, by inode and id, until their files are reopened. */
-  private final Map<Long, Map<Integer, UnsyncedLog.Acknowledged>> inherited =
-      new ConcurrentHashMap<>();
+  private final Map<Long, Map<Integer, UnsyncedLog.Acknowledged>> inherited = new HashMap<>();
 
-  private volatile UnsyncedLog log = UnsyncedLog.NONE;
+  private UnsyncedLog log = UnsyncedLog.NONE;
   private long number;
 
   UnsyncedLog log() {
@@ -57,7 +55,7 @@ final class PendingSyncTracker {
   }
 
   /** Uses that log from now on, and takes over the entries that a dead process has left in it. */
-  synchronized void attachLog(UnsyncedLog log, VolumeId volume, Set<Long> openInodes) {
+  void attachLog(UnsyncedLog log, VolumeId volume, Set<Long> openInodes) {
     this.log = log;
     Map<Integer, UnsyncedLog.Entry> entries = log.entries();
     entries.forEach(
@@ -87,7 +85,7 @@ final class PendingSyncTracker {
   }
 
   /** Records that an OSD will sync the file's writes in the background. */
-  synchronized void add(FileId file, OsdId osd, long boot) {
+  void add(FileId file, OsdId osd, long boot) {
     PendingSync pending =
         new PendingSync(boot, number++, log.add(new UnsyncedLog.Syncing(file.inode(), osd, boot)));
     PendingSync before = waiting.computeIfAbsent(osd, o -> new HashMap<>()).put(file, pending);
@@ -107,7 +105,7 @@ final class PendingSyncTracker {
     return !osd.isSet() && pending.boot() != boot;
   }
 
-  synchronized boolean isEmpty() {
+  boolean isEmpty() {
     return waiting.isEmpty();
   }
 
@@ -115,7 +113,7 @@ final class PendingSyncTracker {
    * Returns one request per OSD, covering all pending syncs. Each addresses the newest file, so
    * that one broken replica does not block later attempts.
    */
-  synchronized List<SyncRequest> syncRequests() {
+  List<SyncRequest> syncRequests() {
     List<SyncRequest> syncRequests = new ArrayList<>(waiting.size());
     waiting.forEach(
         (osd, files) -> {
@@ -129,7 +127,7 @@ final class PendingSyncTracker {
   }
 
   /** Returns the requests for one file's pending syncs. */
-  synchronized List<SyncRequest> syncRequests(FileId file) {
+  List<SyncRequest> syncRequests(FileId file) {
     List<SyncRequest> syncRequests = new ArrayList<>();
     waiting.forEach(
         (osd, files) -> {
@@ -148,7 +146,7 @@ final class PendingSyncTracker {
    * @param boot the current boot id of the OSD's machine
    * @return the number of files that have lost data
    */
-  synchronized int onSynced(OsdId osd, Map<FileId, PendingSync> asked, long boot) {
+  int onSynced(OsdId osd, Map<FileId, PendingSync> asked, long boot) {
     Map<FileId, PendingSync> files = waiting.get(osd);
     if (files == null) {
       return 0; // a concurrent sync has covered them
@@ -170,30 +168,30 @@ final class PendingSyncTracker {
   }
 
   /** Returns the file's pending sync on the OSD, if there is one. */
-  synchronized Map<FileId, PendingSync> pendingFor(FileId file, OsdId osd) {
+  Map<FileId, PendingSync> pendingFor(FileId file, OsdId osd) {
     PendingSync pending = waiting.getOrDefault(osd, Map.of()).get(file);
     return pending == null ? Map.of() : Map.of(file, pending);
   }
 
   /** Writes to a file are lost, and its next fsync has to report it. */
-  synchronized void addLoss(FileId file) {
+  void addLoss(FileId file) {
     lost.computeIfAbsent(file, f -> log.add(new UnsyncedLog.Lost(f.inode())));
     if (lost.size() > MAX_LOST) {
       log.remove(lost.pollFirstEntry().getValue());
     }
   }
 
-  synchronized boolean hasLoss(FileId file) {
+  boolean hasLoss(FileId file) {
     return lost.containsKey(file);
   }
 
   /** Whether any file has an unreported loss. */
-  synchronized boolean hasLosses() {
+  boolean hasLosses() {
     return !lost.isEmpty();
   }
 
   /** Returns and clears whether the file has an unreported loss. The caller reports it. */
-  synchronized boolean takeLoss(FileId file) {
+  boolean takeLoss(FileId file) {
     Integer logId = lost.remove(file);
     if (logId != null) {
       log.remove(logId);

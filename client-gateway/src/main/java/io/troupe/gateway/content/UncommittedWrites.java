@@ -11,16 +11,17 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps copies of one file's writes that are not known to be durable, so that they can be replayed
- * if an OSD restarts and loses them. Thread-safe; no I/O.
+ * if an OSD restarts and loses them. Confined to the gateway actor, except for {@link #bytes()}; no
+ * I/O.
  */
 final class UncommittedWrites {
   /** Most OSDs sync on their own within this time. */
@@ -35,7 +36,6 @@ final class UncommittedWrites {
     private final long order;
     private final boolean appended;
 
-    // Guarded by the enclosing collection's monitor.
     private long incarnation;
     private long applied;
     private long number;
@@ -101,7 +101,6 @@ final class UncommittedWrites {
   record Replay(Write write, ObjectRequest request) {}
 
   private final Map<OsdId, OsdWrites> byOsd = new HashMap<>(0);
-  private volatile boolean isEmpty = true;
 
   /** The OSDs with a failed replay that no flush has reported yet. */
   private final Set<OsdId> lost = new HashSet<>(0);
@@ -118,7 +117,9 @@ final class UncommittedWrites {
   private @Nullable Instant markedAt;
 
   private long marked;
-  private long bytes;
+
+  /** The memory budget reads this from timer threads and from the actors of other volumes. */
+  private final AtomicLong bytes = new AtomicLong();
 
   /** When {@link #isSyncDue} first found uncommitted writes. */
   private @Nullable Instant since;
@@ -128,15 +129,15 @@ final class UncommittedWrites {
   private long replayed;
 
   boolean isEmpty() {
-    return isEmpty;
+    return byOsd.isEmpty();
   }
 
   /**
    * Whether to sync the OSDs although no caller flushes the file. Other clients read old data until
    * a lost write is detected and replayed.
    */
-  synchronized boolean isSyncDue(Instant now) {
-    if (isEmpty) {
+  boolean isSyncDue(Instant now) {
+    if (isEmpty()) {
       since = null;
     } else if (since == null) {
       since = now;
@@ -148,8 +149,8 @@ final class UncommittedWrites {
   }
 
   /** Returns the total length of the retained writes. */
-  synchronized long bytes() {
-    return bytes;
+  long bytes() {
+    return bytes.get();
   }
 
   /**
@@ -159,43 +160,41 @@ final class UncommittedWrites {
   void evictStalled(
       Instant now, boolean isNeeded, Duration maxWait, UnjournaledWriteTracker logged) {
     Map<OsdId, Long> old = new HashMap<>(0);
-    synchronized (this) {
-      if (!isNeeded || isEmpty) {
-        markedAt = null;
-        return;
-      }
-      if (markedAt != null && Duration.between(markedAt, now).compareTo(maxWait) < 0) {
-        return;
-      }
-      if (markedAt != null) {
-        for (Map.Entry<OsdId, OsdWrites> osdWrites : byOsd.entrySet()) {
-          for (Write w : osdWrites.getValue().writes) {
-            if (w.number <= marked) {
-              old.put(osdWrites.getKey(), marked);
-              logged.add(w.osd, w.incarnation);
-            }
+    if (!isNeeded || isEmpty()) {
+      markedAt = null;
+      return;
+    }
+    if (markedAt != null && Duration.between(markedAt, now).compareTo(maxWait) < 0) {
+      return;
+    }
+    if (markedAt != null) {
+      for (Map.Entry<OsdId, OsdWrites> osdWrites : byOsd.entrySet()) {
+        for (Write w : osdWrites.getValue().writes) {
+          if (w.number <= marked) {
+            old.put(osdWrites.getKey(), marked);
+            logged.add(w.osd, w.incarnation);
           }
         }
-        evictedUpTo.putAll(old);
       }
-      markedAt = now;
-      marked = lastNumber;
+      evictedUpTo.putAll(old);
     }
+    markedAt = now;
+    marked = lastNumber;
     old.forEach((osd, until) -> removeIf(osd, w -> w.number <= until));
   }
 
   /** Returns and clears whether a restarted OSD may have lost writes whose copies were evicted. */
-  synchronized boolean takeEvicted(OsdId osd) {
+  boolean takeEvicted(OsdId osd) {
     return evictedUpTo.remove(osd) != null;
   }
 
   /** Returns the highest number of the writes acknowledged so far. */
-  synchronized long lastNumber() {
+  long lastNumber() {
     return lastNumber;
   }
 
   /** Returns the number of replayed writes. */
-  synchronized long replayed() {
+  long replayed() {
     return replayed;
   }
 
@@ -205,7 +204,7 @@ final class UncommittedWrites {
    * @param attempt the attempt that the write is part of; {@link #failed} may follow
    * @return whether the write is retained, in which case this object owns the copy
    */
-  synchronized boolean add(
+  boolean add(
       OsdId osd,
       ObjectRequest request,
       WriteMemoryBudget.Copy copy,
@@ -221,7 +220,7 @@ final class UncommittedWrites {
   }
 
   /** Keeps a write whose journal entry has its OSD and ranks, perhaps from a dead process. */
-  synchronized void addAcknowledged(
+  void addAcknowledged(
       ObjectRequest request, WriteMemoryBudget.Copy copy, StripedIo.PartObserver attempt) {
     JournalEntry entry = copy.entry();
     OsdId osd = entry.osd();
@@ -230,12 +229,11 @@ final class UncommittedWrites {
         .add(
             new Write(
                 osd, request, copy, attempt, entry.incarnation(), entry.ranks(), ++lastNumber));
-    bytes += request.lengthBytes();
-    isEmpty = false;
+    bytes.addAndGet(request.lengthBytes());
   }
 
   /** Whether an OSD that replies with that incarnation may have lost some of the writes. */
-  synchronized boolean needsReplay(OsdId osd, long incarnation) {
+  boolean needsReplay(OsdId osd, long incarnation) {
     OsdWrites osdWrites = byOsd.get(osd);
     return osdWrites != null && osdWrites.needsReplay(incarnation);
   }
@@ -247,9 +245,7 @@ final class UncommittedWrites {
    */
   void synced(OsdId osd, long until, long incarnation) {
     removeIf(osd, w -> w.number <= until && w.incarnation == incarnation);
-    synchronized (this) {
-      evictedUpTo.computeIfPresent(osd, (o, number) -> number <= until ? null : number);
-    }
+    evictedUpTo.computeIfPresent(osd, (o, number) -> number <= until ? null : number);
   }
 
   /** Discards the writes to other incarnations of an OSD that accepts no replay. */
@@ -262,51 +258,37 @@ final class UncommittedWrites {
    * error or retries, and a later write may use the range.
    */
   void failed(StripedIo.PartObserver attempt) {
-    List<OsdId> osds;
-    synchronized (this) {
-      osds = List.copyOf(byOsd.keySet());
-    }
-    osds.forEach(osd -> removeIf(osd, w -> w.attempt == attempt));
+    removeIf(w -> w.attempt == attempt);
+  }
+
+  private void removeIf(Predicate<Write> which) {
+    List.copyOf(byOsd.keySet()).forEach(osd -> removeIf(osd, which));
   }
 
   private void removeIf(OsdId osd, Predicate<Write> which) {
-    List<Write> released = new ArrayList<>();
-    synchronized (this) {
-      OsdWrites osdWrites = byOsd.get(osd);
-      if (osdWrites == null) {
-        return;
-      }
-      osdWrites.writes.removeIf(
-          w -> {
-            boolean is = which.test(w);
-            if (is) {
-              released.add(w);
-            }
-            return is;
-          });
-      removed(osd, osdWrites, released);
+    OsdWrites osdWrites = byOsd.get(osd);
+    if (osdWrites == null) {
+      return;
     }
-    released.forEach(w -> w.copy.close());
+    List<Write> removed = new ArrayList<>();
+    osdWrites.writes.removeIf(w -> which.test(w) && removed.add(w));
+    if (osdWrites.writes.isEmpty()) {
+      byOsd.remove(osd);
+    }
+    removed.forEach(this::release);
   }
 
-  /** Accounts for removed writes. A copy that is being replayed is closed when its replay ends. */
-  private void removed(OsdId osd, OsdWrites left, List<Write> released) {
-    if (left.writes.isEmpty()) {
-      byOsd.remove(osd);
-      isEmpty = byOsd.isEmpty();
-    }
-    for (Iterator<Write> i = released.iterator(); i.hasNext(); ) {
-      Write w = i.next();
-      bytes -= w.request.lengthBytes();
-      w.isRemoved = true;
-      if (w.isReplaying) {
-        i.remove();
-      }
+  /** A copy that is being replayed is closed when its replay ends. */
+  private void release(Write w) {
+    bytes.addAndGet(-w.request.lengthBytes());
+    w.isRemoved = true;
+    if (!w.isReplaying) {
+      w.copy.close();
     }
   }
 
   /** Returns the writes to replay to a new incarnation of an OSD. */
-  synchronized List<Replay> takeForReplay(OsdId osd, long incarnation, int maxWrites) {
+  List<Replay> takeForReplay(OsdId osd, long incarnation, int maxWrites) {
     List<Replay> lost = new ArrayList<>();
     OsdWrites osdWrites = byOsd.get(osd);
     for (Write w : osdWrites == null ? List.<Write>of() : osdWrites.writes) {
@@ -320,24 +302,21 @@ final class UncommittedWrites {
 
   /** Records a successful replay. The write counts as newly acknowledged. */
   void replayed(Write w, TransferResult t) {
-    endReplay(
-        w,
-        () -> {
-          w.incarnation = t.incarnation();
-          w.applied = t.sequence();
-          w.copy.entry().acknowledged(t.incarnation(), t.sequence(), w.order);
-          w.number = ++lastNumber;
-          replayed++;
-          OsdWrites osdWrites = byOsd.get(w.osd);
-          if (osdWrites != null) {
-            osdWrites.isMixed = true; // the next check finds out whether this was the last one
-          }
-        });
+    w.incarnation = t.incarnation();
+    w.applied = t.sequence();
+    w.copy.entry().acknowledged(t.incarnation(), t.sequence(), w.order);
+    w.number = ++lastNumber;
+    replayed++;
+    OsdWrites osdWrites = byOsd.get(w.osd);
+    if (osdWrites != null) {
+      osdWrites.isMixed = true; // the next check finds out whether this was the last one
+    }
+    endReplay(w);
   }
 
   /** Records a failed replay that must be retried. */
   void replayFailed(Write w) {
-    endReplay(w, () -> {});
+    endReplay(w);
   }
 
   /**
@@ -347,53 +326,28 @@ final class UncommittedWrites {
    * @return whether this is the OSD's first loss that the next flush will report
    */
   boolean abandonReplay(Write w, boolean isLost) {
-    boolean[] isFirst = {false};
-    endReplay(
-        w,
-        () -> {
-          if (isLost) {
-            isFirst[0] = lost.add(w.osd);
-          }
-          OsdWrites osdWrites = byOsd.get(w.osd);
-          if (osdWrites != null && osdWrites.writes.remove(w)) {
-            removed(w.osd, osdWrites, new ArrayList<>(List.of(w)));
-          }
-        });
-    return isFirst[0];
+    removeIf(w.osd, w::equals);
+    endReplay(w);
+    return isLost && lost.add(w.osd);
   }
 
   /**
    * Returns and clears whether writes to an OSD are permanently lost. The caller reports the loss.
    */
-  synchronized boolean takeLoss(OsdId osd) {
+  boolean takeLoss(OsdId osd) {
     return lost.remove(osd);
   }
 
-  private void endReplay(Write w, Runnable how) {
-    boolean isRemoved;
-    synchronized (this) {
-      how.run();
-      w.isReplaying = false;
-      isRemoved = w.isRemoved;
-    }
-    if (isRemoved) {
+  private static void endReplay(Write w) {
+    w.isReplaying = false;
+    if (w.isRemoved) {
       w.copy.close();
     }
   }
 
   /** Releases all copies once the file will not be flushed again. */
   void close() {
-    List<Write> released = new ArrayList<>();
-    synchronized (this) {
-      closed = true;
-      for (OsdId osd : List.copyOf(byOsd.keySet())) {
-        OsdWrites osdWrites = byOsd.getOrDefault(osd, new OsdWrites());
-        List<Write> all = new ArrayList<>(osdWrites.writes);
-        osdWrites.writes.clear();
-        removed(osd, osdWrites, all);
-        released.addAll(all);
-      }
-    }
-    released.forEach(w -> w.copy.close());
+    closed = true;
+    removeIf(w -> true);
   }
 }

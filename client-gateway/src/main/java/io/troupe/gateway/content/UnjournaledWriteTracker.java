@@ -8,7 +8,8 @@ import java.util.function.Supplier;
 
 /**
  * The unjournaled writes and unreported losses of one open file. The {@link UnsyncedLog} only
- * persists them, so no answer may depend on whether it has stored an entry. Thread-safe; no I/O.
+ * persists them, so no answer may depend on whether it has stored an entry. Confined to the gateway
+ * actor; no I/O.
  */
 final class UnjournaledWriteTracker {
   /** One entry stands for all writes that an incarnation of an OSD has acknowledged. */
@@ -38,7 +39,7 @@ final class UnjournaledWriteTracker {
   }
 
   /** An OSD has acknowledged a write that is not in the journal, or is about to leave it. */
-  synchronized void add(OsdId osd, long incarnation) {
+  void add(OsdId osd, long incarnation) {
     lastWrite++;
     for (Group group : groups) {
       if (group.entry.incarnation() == incarnation && group.entry.osd().equals(osd)) {
@@ -51,12 +52,12 @@ final class UnjournaledWriteTracker {
   }
 
   /** The sequence number of the last {@link #add}. */
-  synchronized long lastWrite() {
+  long lastWrite() {
     return lastWrite;
   }
 
   /** The writes up to that number are durable, or another entry stands for them. */
-  synchronized void settled(OsdId osd, long upTo) {
+  void settled(OsdId osd, long upTo) {
     for (int i = groups.size() - 1; i >= 0; i--) {
       if (groups.get(i).lastWrite <= upTo && groups.get(i).entry.osd().equals(osd)) {
         log.get().remove(groups.remove(i).id);
@@ -65,7 +66,7 @@ final class UnjournaledWriteTracker {
   }
 
   /** Records the loss with that number; see {@link FileWriteState#losses}. */
-  synchronized void lost(int number) {
+  void lost(int number) {
     lastLoss = Math.max(lastLoss, number);
     if (lossId == UnsyncedLog.NO_ENTRY) {
       lossId = log.get().add(new UnsyncedLog.Lost(inode));
@@ -73,7 +74,7 @@ final class UnjournaledWriteTracker {
   }
 
   /** A program has received an error for the losses up to that number. */
-  synchronized void reported(int number, boolean toAllHandles) {
+  void reported(int number, boolean toAllHandles) {
     lastReportedLoss = Math.max(lastReportedLoss, number);
     if (toAllHandles && number >= lastLoss) {
       removeLoss();
@@ -81,19 +82,19 @@ final class UnjournaledWriteTracker {
   }
 
   /** Whether there is a loss for which no program has received an error. */
-  synchronized boolean hasUnreportedLoss() {
+  boolean hasUnreportedLoss() {
     return lastReportedLoss < lastLoss;
   }
 
   /** Returns {@link #hasUnreportedLoss}, and counts the loss as reported. */
-  synchronized boolean takeUnreportedLoss() {
+  boolean takeUnreportedLoss() {
     boolean isUnreported = hasUnreportedLoss();
     reported(lastLoss, false);
     return isUnreported;
   }
 
   /** Removes all entries. */
-  synchronized void clear() {
+  void clear() {
     while (!groups.isEmpty()) {
       log.get().remove(groups.removeLast().id);
     }

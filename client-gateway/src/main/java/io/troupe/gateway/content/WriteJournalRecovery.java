@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 /**
  * Hands the journals of dead processes to the open files of this one, which then treat the writes
  * as their own. An entry stays in its journal until it is synced, so that another crash loses
- * nothing. Thread-safe.
+ * nothing. Confined to the gateway actor.
  */
 public final class WriteJournalRecovery {
   /** The takeover of a mount must not wait long for an unreachable OSD. */
@@ -93,7 +93,7 @@ public final class WriteJournalRecovery {
   }
 
   /** Reads abandoned journals. */
-  public synchronized void read(List<JournalFile> abandoned) {
+  public void read(List<JournalFile> abandoned) {
     for (JournalFile file : abandoned) {
       if (!writeBack.isRuleEnabled(WriteBackSafetyRule.RECOVER_JOURNAL)) {
         file.close(true);
@@ -108,16 +108,16 @@ public final class WriteJournalRecovery {
   }
 
   /** The files whose entries no open file has taken over yet. */
-  public synchronized List<Long> inodes() {
+  public List<Long> inodes() {
     return List.copyOf(files.keySet());
   }
 
   /** Whether there are writes left that other clients miss until {@link #adopt} has sent them. */
-  public synchronized boolean hasUnsent() {
+  public boolean hasUnsent() {
     return files.values().stream().anyMatch(entries -> !entries.unsent().isEmpty());
   }
 
-  private synchronized List<JournalEntry> unsent(long inode) {
+  private List<JournalEntry> unsent(long inode) {
     FileEntries entries = files.get(inode);
     return entries == null ? List.of() : List.copyOf(entries.unsent());
   }
@@ -169,7 +169,7 @@ public final class WriteJournalRecovery {
                     && acknowledged(entry, t));
   }
 
-  private synchronized boolean acknowledged(JournalEntry entry, TransferResult transfer) {
+  private boolean acknowledged(JournalEntry entry, TransferResult transfer) {
     FileEntries entries = files.get(entry.inode());
     if (entries == null || transfer.sequence() == 0) { // only the journal's order allows a replay
       return false;
@@ -187,7 +187,7 @@ public final class WriteJournalRecovery {
         .reduce(recordedBytes, Math::min);
   }
 
-  private synchronized Optional<FileEntries> take(long inode) {
+  private Optional<FileEntries> take(long inode) {
     return Optional.ofNullable(files.remove(inode));
   }
 
@@ -232,7 +232,7 @@ public final class WriteJournalRecovery {
   }
 
   /** Leaves the remaining entries to the next mount. */
-  public synchronized void close() {
+  public void close() {
     journals.forEach(WriteJournal::close);
   }
 }

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the journal space of a client's unsynced writes, over all its volumes. At the limit, a
  * write waits until a sync frees space; if none does for a long time, the write proceeds without a
- * copy. Thread-safe.
+ * copy. Thread-safe, because the actors of all volumes, their offloaded copies and the timer share
+ * it.
  */
 public final class WriteMemoryBudget {
   /**

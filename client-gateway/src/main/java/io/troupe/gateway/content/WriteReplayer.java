@@ -11,6 +11,8 @@ import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.journal.WriteJournal;
 import java.lang.foreign.MemorySegment;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,15 +20,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Retains writes until a sync covers them, and replays them if an OSD restarts before that. The OSD
- * decides by their sequence numbers (ranks) which are missing and which are superseded.
- * Thread-safe.
+ * decides by their sequence numbers (ranks) which are missing and which are superseded. Confined to
+ * the gateway actor, except for {@link #useJournal}.
  */
 public final class WriteReplayer {
   private static final Logger LOG = LoggerFactory.getLogger(WriteReplayer.class);
@@ -44,10 +45,10 @@ public final class WriteReplayer {
   private final StripedIo io;
   private final GatewayMailbox mailbox;
   private final WriteMemoryBudget memory;
-  private final Map<Key, CompletableFuture<Result<Long>>> inFlight = new ConcurrentHashMap<>();
+  private final Map<Key, CompletableFuture<Result<Long>>> inFlight = new HashMap<>();
 
   /** OSDs whose last reply showed that they accept no replays. Writes to them are not copied. */
-  private final Set<OsdId> withoutRanks = ConcurrentHashMap.newKeySet();
+  private final Set<OsdId> withoutRanks = new HashSet<>();
 
   private volatile Optional<WriteJournal> journal = Optional.empty();
 
@@ -166,7 +167,7 @@ public final class WriteReplayer {
     private final long replayedAtStart;
 
     /** The newest truncate epoch in the OSDs' replies. */
-    private final AtomicInteger truncateEpoch = new AtomicInteger();
+    private int truncateEpoch;
 
     private ReadObserver(OpenInode open) {
       this.open = open;
@@ -178,7 +179,7 @@ public final class WriteReplayer {
         OsdId osd, ObjectRequest request, MemorySegment bytes) {
       return reply -> {
         if (reply instanceof Result.Ok<TransferResult>(TransferResult t)) {
-          truncateEpoch.accumulateAndGet((int) t.end(), Math::max);
+          truncateEpoch = Math.max(truncateEpoch, (int) t.end());
           UncommittedWrites kept = open.content().uncommitted();
           if (t.sequence() != 0 && !kept.isEmpty() && kept.needsReplay(osd, t.incarnation())) {
             staleOsds.put(osd, t.incarnation());
@@ -188,7 +189,7 @@ public final class WriteReplayer {
     }
 
     int truncateEpoch() {
-      return truncateEpoch.get();
+      return truncateEpoch;
     }
 
     /** Whether the read has missed no lost write. */

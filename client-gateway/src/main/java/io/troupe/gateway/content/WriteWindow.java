@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Limits the buffered data that one OSD has not acknowledged to the amount that it accepts in a
  * fraction of a delegation lease, at the measured rate, so that a recall can be answered in time.
- * Thread-safe; no I/O, no clock.
+ * Confined to the gateway actor; no I/O, no clock.
  */
 final class WriteWindow {
   /** A request has about a second before its deadline, and a recall three. */
@@ -27,14 +27,14 @@ final class WriteWindow {
   private long usedBytes;
 
   /** Whether a write of that size may be buffered at all, at the measured rate. */
-  synchronized boolean admits(long bytes) {
+  boolean admits(long bytes) {
     return bytes <= limitBytes;
   }
 
   /**
    * Returns false if the window is not full; otherwise {@link #takeWaiting} will return the action.
    */
-  synchronized boolean waitIfFull(Runnable action) {
+  boolean waitIfFull(Runnable action) {
     boolean isFull = usedBytes >= limitBytes && usedBytes > 0;
     if (isFull) {
       waiting.add(action);
@@ -43,7 +43,7 @@ final class WriteWindow {
   }
 
   /** The writers that should try again: all of them, unless they would have to wait on. */
-  synchronized List<Runnable> takeWaiting(boolean evenIfFull) {
+  List<Runnable> takeWaiting(boolean evenIfFull) {
     if (waiting.isEmpty() || (usedBytes >= limitBytes && limitBytes > 0 && !evenIfFull)) {
       return List.of();
     }
@@ -52,16 +52,16 @@ final class WriteWindow {
     return taken;
   }
 
-  synchronized void add(long bytes) {
+  void add(long bytes) {
     usedBytes += bytes;
   }
 
-  synchronized long usedBytes() {
+  long usedBytes() {
     return usedBytes;
   }
 
   /** Records that the OSD has acknowledged at least that many bytes within that time. */
-  synchronized void measured(long bytes, long nanos) {
+  void measured(long bytes, long nanos) {
     long estimate = bytes * DRAIN_NANOS / Math.max(1, nanos);
     limitBytes =
         nanos > DRAIN_NANOS
@@ -70,7 +70,7 @@ final class WriteWindow {
   }
 
   /** The OSD has failed a write. Writes are synchronous until one of them has succeeded. */
-  synchronized void failed() {
+  void failed() {
     limitBytes = 0;
   }
 }

@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Renews a client's delegation lease with each partition that it uses, and answers recalls. The
- * cache's monitor guards its state; no callbacks run under that monitor.
+ * gateway actor runs it. The cache's monitor guards the leases, because FUSE threads call {@link
+ * #remainingNanos}; no callbacks run under that monitor.
  */
 final class DelegationLeaseRenewer {
   private static final Logger LOG = LoggerFactory.getLogger(DelegationLeaseRenewer.class);
@@ -312,16 +313,10 @@ final class DelegationLeaseRenewer {
                 result -> {
                   if (result instanceof Result.Ok<Done>) {
                     flushed.complete(Done.DONE);
-                  } else if (!hasEnded()) {
+                  } else if (!ended) {
                     context.timer().after(RENEW_INTERVAL, () -> flushBacklog(partition, flushed));
                   }
                 });
-  }
-
-  private boolean hasEnded() {
-    synchronized (cache) {
-      return ended;
-    }
   }
 
   /** Drops the partition's cache entries, but keeps the lease. */

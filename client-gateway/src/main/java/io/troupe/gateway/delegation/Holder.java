@@ -27,7 +27,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -37,7 +36,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * Holds the delegations of one client in one volume. It observes all MRC requests, and serves
  * cached results in place of further ones. It acquires no delegations before {@link #takeFor}.
- * Thread-safe.
+ *
+ * <p>The gateway actor makes most calls. The cache has a monitor because FUSE threads read it,
+ * through {@link Delegations} and {@link #attributes}, and because a change {@linkplain #begins
+ * begins} on the thread that builds its request.
  */
 public final class Holder implements Delegations {
   /**
@@ -76,8 +78,8 @@ public final class Holder implements Delegations {
    */
   private int pendingChanges;
 
-  private final AtomicLong changes = new AtomicLong();
-  private final AtomicLong flushCount = new AtomicLong();
+  private long changes;
+  private long flushCount;
 
   public Holder(Around context, Set<DelegationClientSafetyRule> rules) {
     this.context = context;
@@ -320,7 +322,7 @@ public final class Holder implements Delegations {
         cache.applyLocally(change.get());
         leases.orElseThrow().claims(partition).used(context.timer().nanos());
         prefetchSizer.onChangeBuffered();
-        changes.incrementAndGet();
+        changes++;
         return new Deferral.Made(change.get());
       }
       return forecast.unclaimed().isEmpty()
@@ -371,7 +373,7 @@ public final class Holder implements Delegations {
   public void handedOver(List<Long> subjects) {
     synchronized (cache) {
       cache.onFlushed(subjects);
-      flushCount.incrementAndGet();
+      flushCount++;
     }
   }
 
@@ -391,7 +393,7 @@ public final class Holder implements Delegations {
 
   /** Grows with each {@link #handedOver}. */
   public long handOvers() {
-    return flushCount.get();
+    return flushCount;
   }
 
   /** Whether the cache key has an unflushed change. */
@@ -493,13 +495,13 @@ public final class Holder implements Delegations {
       cache.endChange(change, reply, isFirst);
     }
     if (!change.isReport()) {
-      changes.incrementAndGet();
+      changes++;
     }
   }
 
   /** Counts the namespace changes that this client has buffered or completed. */
   public long changes() {
-    return changes.get();
+    return changes;
   }
 
   /** Handles a recall from a Volume entity. */

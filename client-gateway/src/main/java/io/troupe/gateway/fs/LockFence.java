@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * Keeps programs from using a file under a lock that may belong to another client by now. Without a
  * lease, calls on a locked file wait for a renewal. After a revocation they fail with EIO until the
  * handles that had the locks are closed. That applies to all handles of the file, because they
- * share the kernel's pages and the write buffer. Thread-safe.
+ * share the kernel's pages and the write buffer. Confined to the gateway actor, except that any
+ * thread that requests a lock calls {@link #isLost}.
  */
 final class LockFence {
   private static final Logger LOG = LoggerFactory.getLogger(LockFence.class);

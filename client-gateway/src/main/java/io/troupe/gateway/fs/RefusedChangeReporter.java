@@ -6,28 +6,29 @@ import io.troupe.actors.errors.Result;
 import io.troupe.gateway.backlog.RefusedChangeTracker;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.opens.OpenFileTable;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Turns {@link RefusedChangeTracker} into the errors of calls on inodes and handles. Thread-safe.
+ * Turns {@link RefusedChangeTracker} into the errors of calls on inodes and handles. Confined to
+ * the gateway actor.
  */
 final class RefusedChangeReporter {
   private final RefusedChangeTracker refused;
   private final OpenFileTable files;
 
   /** The inodes of inherited handles that cannot be reopened, because their create was refused. */
-  private final Map<Long, Long> lostHandles = new ConcurrentHashMap<>();
+  private final Map<Long, Long> lostHandles = new HashMap<>();
 
   /** Handles that were open when a change of their file was refused, until their next fsync. */
-  private final Set<Long> unreportedHandles = ConcurrentHashMap.newKeySet();
+  private final Set<Long> unreportedHandles = new HashSet<>();
 
-  private final AtomicLong syncedBatches = new AtomicLong();
+  private long syncedBatches;
 
   RefusedChangeReporter(RefusedChangeTracker refused, OpenFileTable files) {
     this.refused = refused;
@@ -100,12 +101,12 @@ final class RefusedChangeReporter {
 
   /** A sync of the whole volume reports each refusal once, and leaves the inodes' errors. */
   Result<Done> volumeSynced(Result<Done> result) {
-    long count = refused.batches();
-    return result instanceof Result.Ok<Done>
-            && syncedBatches.getAndAccumulate(count, Math::max) < count
-        ? Result.failed(
-            Errno.EIO,
-            "the MRC has refused buffered changes; see event=change-refused in the mount's log")
-        : result;
+    if (result instanceof Result.Failed<Done> || syncedBatches == refused.batches()) {
+      return result;
+    }
+    syncedBatches = refused.batches();
+    return Result.failed(
+        Errno.EIO,
+        "the MRC has refused buffered changes; see event=change-refused in the mount's log");
   }
 }

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * Caches an untrusted client's capabilities for recently used files. A capability that is in use is
- * renewed before it expires. Thread-safe.
+ * renewed before it expires. Thread-safe, because the transfers of all volumes share it.
  */
 public final class HeldCapabilities {
   private static final int MAX_ENTRIES = 8_192;

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** Reads and writes ranges of files, on the OSDs that hold them. Thread-safe. */
+/** Reads and writes ranges of files, on the OSDs that hold them. Confined to the gateway actor. */
 public final class StripedIo {
   private final ThrottledObjectIo objects;
 

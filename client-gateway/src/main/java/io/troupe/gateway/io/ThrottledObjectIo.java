@@ -11,19 +11,18 @@ import io.troupe.gateway.actor.GatewayMailbox;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Limits one file's concurrent requests to one OSD to a number that its Replica entity accepts.
  * Retries a request that times out, or that the OSD refuses because other clients use the file too.
- * Returns EAGAIN if the data turns out to have migrated to another OSD.
+ * Returns EAGAIN if the data turns out to have migrated to another OSD. Each volume has its
+ * {@linkplain #in own instances}, which are confined to its gateway actor.
  */
 public final class ThrottledObjectIo {
   /** An eighth of the OSD's limit, {@code troupe.osd.max-waiting}, which all clients share. */
@@ -41,10 +40,7 @@ public final class ThrottledObjectIo {
   private final Retry retry;
   private final FileDataLocator fileDataLocator;
 
-  /** Set once any migration is detected. Only then do requests check for one. */
-  private volatile boolean anyMigrated;
-
-  private final Map<Key, RequestQueue> queues = new ConcurrentHashMap<>();
+  private final Map<Key, RequestQueue> queues = new HashMap<>();
 
   public ThrottledObjectIo(ObjectIo delegate, Retry retry) {
     this(delegate, retry, FileDataLocator.UNKNOWN);
@@ -64,12 +60,14 @@ public final class ThrottledObjectIo {
   /** See {@link StripedIo#in}. */
   ThrottledObjectIo in(GatewayMailbox mailbox) {
     return new ThrottledObjectIo(
-        new GatewayObjectIo(delegate, mailbox, retry.timer()), retry.in(mailbox), fileDataLocator);
+        new GatewayObjectIo(delegate, mailbox, retry.timer()),
+        retry.in(mailbox),
+        file -> mailbox.pipeIn(fileDataLocator.locate(file)));
   }
 
   private record Key(FileId file, OsdId osd) {}
 
-  /** Modified only inside the map's compute calls, and removed when no request is in flight. */
+  /** Removed when no request is in flight. */
   private static final class RequestQueue {
     int inFlight;
     boolean draining;
@@ -85,21 +83,19 @@ public final class ThrottledObjectIo {
     final Queue<QueuedRequest> waiting = new ArrayDeque<>(0);
   }
 
-  /**
-   * A request that may have to wait for a slot.
-   *
-   * @param claimed set by the thread that sends the request or times it out
-   */
-  private record QueuedRequest(
-      ObjectRequest request,
-      MemorySegment memory,
-      AtomicBoolean claimed,
-      CompletableFuture<Result<TransferResult>> done) {}
+  /** A request that may have to wait for a slot. */
+  private static final class QueuedRequest {
+    final ObjectRequest request;
+    final MemorySegment memory;
+    final CompletableFuture<Result<TransferResult>> done = new CompletableFuture<>();
 
-  private enum Admission {
-    SENT,
-    WAITS,
-    REFUSED
+    /** The request has been sent or has timed out. */
+    boolean hasLeftQueue;
+
+    QueuedRequest(ObjectRequest request, MemorySegment memory) {
+      this.request = request;
+      this.memory = memory;
+    }
   }
 
   /**
@@ -111,18 +107,18 @@ public final class ThrottledObjectIo {
   public CompletionStage<Result<TransferResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory) {
     Key key = new Key(request.file(), osd);
-    QueuedRequest mine =
-        new QueuedRequest(request, memory, new AtomicBoolean(), new CompletableFuture<>());
-    switch (admit(key, mine)) {
-      case SENT -> send(key, mine);
-      case WAITS -> expireAfter(retry.begin(() -> delegate.isAlive(osd)), osd, mine);
-      case REFUSED ->
-          mine.done()
-              .complete(
-                  Result.failed(
-                      Errno.EIO, "too many requests for one file are queued for OSD " + osd));
+    RequestQueue queue = queues.computeIfAbsent(key, k -> new RequestQueue());
+    QueuedRequest mine = new QueuedRequest(request, memory);
+    if (queue.inFlight < MAX_IN_FLIGHT && queue.waiting.isEmpty()) {
+      send(key, queue, mine);
+    } else if (queue.waiting.size() < MAX_WAITING) {
+      queue.waiting.add(mine);
+      expireAfter(retry.begin(() -> delegate.isAlive(osd)), osd, mine);
+    } else {
+      mine.done.complete(
+          Result.failed(Errno.EIO, "too many requests for one file are queued for OSD " + osd));
     }
-    return mine.done();
+    return mine.done;
   }
 
   /**
@@ -131,24 +127,6 @@ public final class ThrottledObjectIo {
   CompletionStage<Result<TransferResult>> transferOnce(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
     return delegate.transfer(osd, request, memory, timeout);
-  }
-
-  private Admission admit(Key key, QueuedRequest w) {
-    Admission[] entry = {Admission.REFUSED};
-    queues.compute(
-        key,
-        (k, known) -> {
-          RequestQueue g = known == null ? new RequestQueue() : known;
-          if (g.inFlight < MAX_IN_FLIGHT && g.waiting.isEmpty()) {
-            g.inFlight++;
-            entry[0] = Admission.SENT;
-          } else if (g.waiting.size() < MAX_WAITING) {
-            g.waiting.add(w);
-            entry[0] = Admission.WAITS;
-          }
-          return g;
-        });
-    return entry[0];
   }
 
   /** See {@link ObjectIo#isAlive}. */
@@ -165,50 +143,55 @@ public final class ThrottledObjectIo {
               tries.checkAlive();
               if (tries.remaining().isZero()) {
                 expire(osd, w);
-              } else if (!w.claimed().get()) {
+              } else if (!w.hasLeftQueue) {
                 expireAfter(tries, osd, w);
               }
             });
   }
 
   private static void expire(OsdId osd, QueuedRequest w) {
-    if (w.claimed().compareAndSet(false, true)) {
-      w.done()
-          .complete(
-              Result.failed(
-                  Errno.EIO,
-                  "timed out in the queue behind the file's earlier requests to OSD " + osd));
+    if (!w.hasLeftQueue) {
+      w.hasLeftQueue = true;
+      w.done.complete(
+          Result.failed(
+              Errno.EIO,
+              "timed out in the queue behind the file's earlier requests to OSD " + osd));
     }
   }
 
   /** Sends a request, which keeps its slot while it waits for a busy or unreachable OSD. */
-  private void send(Key key, QueuedRequest w) {
+  private void send(Key key, RequestQueue queue, QueuedRequest w) {
+    w.hasLeftQueue = true;
+    queue.inFlight++;
     retry
         .whileUnavailable(
-            () -> checkAliveOrLocate(key),
+            () -> checkAliveOrLocate(key, queue),
             left ->
-                anyMigrated && hasMigrated(key, w.request().viewVersion())
+                queue.migratedInView > w.request.viewVersion()
                     ? CompletableFuture.completedFuture(
                         Result.failed(
                             Errno.EAGAIN, "the file's data was migrated from OSD " + key.osd()))
                     // Half for the queue and half for the OSD, which thus never starts the request
                     // after the deadline.
-                    : delegate.transfer(key.osd(), w.request(), w.memory(), left.dividedBy(2)))
+                    : delegate.transfer(key.osd(), w.request, w.memory, left.dividedBy(2)))
         .whenComplete(
             (result, failure) -> {
-              releaseSlot(key);
+              releaseSlot(key, queue);
               if (failure == null) {
-                w.done().complete(result);
+                w.done.complete(result);
               } else {
-                w.done().completeExceptionally(failure);
+                w.done.completeExceptionally(failure);
               }
             });
   }
 
   /** Called after a failed attempt. Looks up the file's location if the OSD is unreachable. */
-  private boolean checkAliveOrLocate(Key key) {
+  private boolean checkAliveOrLocate(Key key, RequestQueue queue) {
     boolean isAlive = delegate.isAlive(key.osd());
-    if (!isAlive && isLocateDue(key)) {
+    long now = retry.timer().nanos();
+    if (!isAlive
+        && (queue.locatedAtNanos == 0 || now - queue.locatedAtNanos >= LOCATE_INTERVAL_NANOS)) {
+      queue.locatedAtNanos = now;
       var unused =
           fileDataLocator
               .locate(key.file())
@@ -222,88 +205,33 @@ public final class ThrottledObjectIo {
     return isAlive;
   }
 
-  private boolean isLocateDue(Key key) {
-    boolean[] isDue = {false};
-    long now = retry.timer().nanos();
-    queues.computeIfPresent(
-        key,
-        (k, g) -> {
-          isDue[0] = g.locatedAtNanos == 0 || now - g.locatedAtNanos >= LOCATE_INTERVAL_NANOS;
-          g.locatedAtNanos = isDue[0] ? now : g.locatedAtNanos;
-          return g;
-        });
-    return isDue[0];
-  }
-
   private void markMigrated(Key key, int view) {
-    queues.computeIfPresent(
-        key,
-        (k, g) -> {
-          g.migratedInView = view;
-          return g;
-        });
-    anyMigrated = true;
-  }
-
-  private boolean hasMigrated(Key key, int view) {
-    boolean[] has = {false};
-    queues.computeIfPresent(
-        key,
-        (k, g) -> {
-          has[0] = g.migratedInView > view;
-          return g;
-        });
-    return has[0];
-  }
-
-  private void releaseSlot(Key key) {
-    queues.computeIfPresent(
-        key,
-        (k, g) -> {
-          g.inFlight--;
-          return g.inFlight == 0 && g.waiting.isEmpty() && !g.draining ? null : g;
-        });
-    for (QueuedRequest next = next(key); next != null; next = next(key)) {
-      if (next.claimed().compareAndSet(false, true)) {
-        send(key, next);
-      } else {
-        queues.computeIfPresent(
-            key,
-            (k, g) -> {
-              g.inFlight--;
-              return g;
-            });
-      }
-      drained(key);
+    RequestQueue queue = queues.get(key);
+    if (queue != null) {
+      queue.migratedInView = view;
     }
   }
 
   /**
-   * One thread at a time drains the queue in a loop. Immediate replies would otherwise recurse as
-   * deep as the queue is long.
+   * Only the outermost call loops. Immediate replies would otherwise recurse as deep as the queue
+   * is long.
    */
-  private @Nullable QueuedRequest next(Key key) {
-    QueuedRequest[] next = new QueuedRequest[1];
-    queues.computeIfPresent(
-        key,
-        (k, g) -> {
-          if (!g.draining && g.inFlight < MAX_IN_FLIGHT && !g.waiting.isEmpty()) {
-            next[0] = g.waiting.remove();
-            g.inFlight++;
-            g.draining = true;
-          }
-          return g.inFlight == 0 && g.waiting.isEmpty() && !g.draining ? null : g;
-        });
-    return next[0];
-  }
-
-  private void drained(Key key) {
-    queues.computeIfPresent(
-        key,
-        (k, g) -> {
-          g.draining = false;
-          return g.inFlight == 0 && g.waiting.isEmpty() ? null : g;
-        });
+  private void releaseSlot(Key key, RequestQueue queue) {
+    queue.inFlight--;
+    if (queue.draining) {
+      return;
+    }
+    queue.draining = true;
+    while (queue.inFlight < MAX_IN_FLIGHT && !queue.waiting.isEmpty()) {
+      QueuedRequest next = queue.waiting.remove();
+      if (!next.hasLeftQueue) {
+        send(key, queue, next);
+      }
+    }
+    queue.draining = false;
+    if (queue.inFlight == 0) {
+      queues.remove(key);
+    }
   }
 
   /** Returns the number of file and OSD pairs that have requests in flight. */

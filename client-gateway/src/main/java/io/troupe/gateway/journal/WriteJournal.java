@@ -9,7 +9,8 @@ import java.util.Optional;
 /**
  * Allocates {@linkplain JournalEntry entries} in a {@link JournalFile}. An entry is a run of pages
  * in one slab. Entries are freed in any order, so an unreachable OSD holds only its own data and
- * does not block the journal as it would block a ring. Thread-safe.
+ * does not block the journal as it would block a ring. Thread-safe, because all volumes share the
+ * in-memory journal, and a failed copy frees its entry outside the gateway actor.
  *
  * <pre>
  *   slab: | 256 records of 128 bytes | 256 pages of 4 KiB |

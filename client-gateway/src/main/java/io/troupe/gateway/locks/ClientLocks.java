@@ -27,7 +27,8 @@ import java.util.stream.Stream;
 /**
  * Manages the file locks of one client's programs. The client grants a file's locks locally while
  * no other client locks that file; otherwise the MRC grants them ({@link SharedFileLockState}).
- * Thread-safe.
+ * Thread-safe, because FUSE and NIO threads lock, unlock and cancel without entering the gateway
+ * actor. Only the actor sends requests to the MRC.
  */
 public final class ClientLocks {
   /** A program that has just closed a locked file may still be releasing its lock. */

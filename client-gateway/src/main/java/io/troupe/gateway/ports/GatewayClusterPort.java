@@ -22,7 +22,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Delivers the cluster's replies to a gateway actor. */
+/**
+ * Delivers the cluster's replies to a gateway actor. The function that builds a command must not
+ * use the actor's state: a client inside a node calls it on another thread if it has to wait for a
+ * master.
+ */
 public record GatewayClusterPort(ClusterPort delegate, GatewayMailbox mailbox)
     implements ClusterPort {
   @Override

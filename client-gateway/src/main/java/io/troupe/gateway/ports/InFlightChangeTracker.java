@@ -12,7 +12,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Reports the progress of one change or open request to the client's delegation holder. */
+/**
+ * Reports the progress of one change or open request to the client's delegation holder. The fields
+ * are volatile because a request may be built, and so tagged, outside the gateway actor.
+ */
 final class InFlightChangeTracker {
   private final Holder holder;
   private final PartitionId partition;

@@ -14,7 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Caches the serving incarnation of each Volume and the offset of its MRC's clock, because each
- * change carries its target incarnation and a deadline. Thread-safe.
+ * change carries its target incarnation and a deadline. Thread-safe, because all volumes of a
+ * client share it.
  */
 final class MrcIncarnationCache {
   /** After this time, clock drift may exceed the safety margin. */

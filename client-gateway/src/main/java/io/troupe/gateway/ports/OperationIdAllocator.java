@@ -8,7 +8,8 @@ import java.util.UUID;
 
 /**
  * Allocates the operation ids of one client's changes. It takes the lowest free slot, so a client
- * uses only as many slots as its peak number of changes in flight. Thread-safe.
+ * uses only as many slots as its peak number of changes in flight. Thread-safe, because all volumes
+ * of a client share it.
  */
 final class OperationIdAllocator {
   private final UUID client;

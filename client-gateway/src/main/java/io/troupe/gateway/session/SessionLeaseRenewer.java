@@ -33,7 +33,11 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * Renews a client's durable session with the partitions that it uses. Each renewal is a lease: no
  * lock is revoked while it lasts. A reply with a new epoch counts only after the client has
- * verified which of its locks the partition has kept. Thread-safe.
+ * verified which of its locks the partition has kept.
+ *
+ * <p>Confined to the gateway actor, except for {@link #hostedBy}, {@link #name}, {@link
+ * #isDurable()}, {@link #isResuming()} and {@link #epoch}, which FUSE threads and the builders of
+ * requests call.
  */
 public final class SessionLeaseRenewer {
   /** Matches no epoch of a partition, since those are odd, and 0 means "no session". */
@@ -45,7 +49,7 @@ public final class SessionLeaseRenewer {
    */
   private static final int IDLE_RENEWALS = 30;
 
-  /** The client's opens and locks. Never called under a monitor of this class. */
+  /** The client's opens and locks. */
   public interface State {
     ActorRef<SessionEvent> actor();
 
@@ -69,10 +73,10 @@ public final class SessionLeaseRenewer {
   private static final class Partition {
     final PartitionId id;
     volatile long epoch = NO_EPOCH;
-    volatile Optional<Reply> last = Optional.empty();
+    Optional<Reply> last = Optional.empty();
 
     /** The locks were granted without a durable session, so the MRC has no records to verify. */
-    volatile boolean isAdopting;
+    boolean isAdopting;
 
     boolean isUsed;
     boolean wasIdle = true;
@@ -94,7 +98,7 @@ public final class SessionLeaseRenewer {
   private volatile Optional<NodeProcess> host = Optional.empty();
   private volatile boolean isDurable;
   private volatile boolean isResuming;
-  private volatile boolean hasEnded;
+  private boolean hasEnded;
 
   /** The UUID; empty until it is first needed. */
   private volatile String id = "";
@@ -228,19 +232,14 @@ public final class SessionLeaseRenewer {
   /** Whether the partition may have forgotten the session, which had nothing open there. */
   public boolean isIdle(PartitionId partition) {
     Partition p = of(partition.number());
-    synchronized (p) {
-      return isDurable && p.renewalsLeft == 0;
-    }
+    return isDurable && p.renewalsLeft == 0;
   }
 
   /** Every second or so: renews with recently used partitions for which no caller has done so. */
   public void tick() {
     for (Partition p : partitions.values()) {
-      boolean isDue;
-      synchronized (p) {
-        isDue = !p.isUsed && p.renewalsLeft > 0;
-        p.isUsed = false;
-      }
+      boolean isDue = !p.isUsed && p.renewalsLeft > 0;
+      p.isUsed = false;
       if (isDue) {
         var unused = renew(p);
       }
@@ -250,21 +249,17 @@ public final class SessionLeaseRenewer {
   /** One attempt, or the one in flight; EAGAIN if it is not answered. */
   public CompletionStage<Result<Incarnation>> renew(PartitionId partition) {
     Partition p = of(partition.number());
-    synchronized (p) {
-      p.isUsed = true;
-      p.renewalsLeft = IDLE_RENEWALS;
-    }
+    p.isUsed = true;
+    p.renewalsLeft = IDLE_RENEWALS;
     return renew(p);
   }
 
   private CompletionStage<Result<Incarnation>> renew(Partition p) {
     CompletableFuture<Result<Incarnation>> done = new CompletableFuture<>();
-    synchronized (p) {
-      if (p.inFlight.isPresent()) {
-        return p.inFlight.get();
-      }
-      p.inFlight = Optional.of(done);
+    if (p.inFlight.isPresent()) {
+      return p.inFlight.get();
     }
+    p.inFlight = Optional.of(done);
     var unused =
         BackgroundTaskGuard.ask(() -> exchange(p))
             .thenAccept(
@@ -276,13 +271,11 @@ public final class SessionLeaseRenewer {
   }
 
   private void finished(Partition p, Result<Reply> result) {
-    synchronized (p) {
-      p.inFlight = Optional.empty();
-      if (result instanceof Result.Ok<Reply>(Reply reply)) {
-        p.last = Optional.of(reply);
-        p.renewalsLeft = isResuming ? IDLE_RENEWALS : Math.max(0, p.renewalsLeft - 1);
-        p.wasIdle = p.renewalsLeft == 0;
-      }
+    p.inFlight = Optional.empty();
+    if (result instanceof Result.Ok<Reply>(Reply reply)) {
+      p.last = Optional.of(reply);
+      p.renewalsLeft = isResuming ? IDLE_RENEWALS : Math.max(0, p.renewalsLeft - 1);
+      p.wasIdle = p.renewalsLeft == 0;
     }
   }
 
@@ -320,12 +313,8 @@ public final class SessionLeaseRenewer {
   }
 
   private void enterEpoch(Partition p, SessionLease lease) {
-    boolean wasIdle;
-    synchronized (p) {
-      wasIdle = p.wasIdle;
-      p.renewalsLeft = IDLE_RENEWALS;
-    }
-    if (lease.isLate() && !wasIdle) {
+    p.renewalsLeft = IDLE_RENEWALS;
+    if (lease.isLate() && !p.wasIdle) {
       state.get().mayHaveBeenClosed(p.id);
     }
     p.epoch = lease.epoch();
