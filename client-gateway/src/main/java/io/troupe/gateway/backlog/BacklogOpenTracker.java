@@ -1,11 +1,12 @@
 package io.troupe.gateway.backlog;
 
+import static io.troupe.actors.access.AsyncResults.done;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.SessionEvent;
 import java.util.Collection;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -22,7 +23,7 @@ public interface BacklogOpenTracker {
 
   /** Completes when the OSDs have the buffered writes of those files, or with EIO. */
   default CompletionStage<Result<Done>> awaitDataSent(Collection<Long> inodes) {
-    return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    return done();
   }
 
   /** Releases a counted open. */

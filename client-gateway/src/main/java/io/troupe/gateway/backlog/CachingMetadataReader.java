@@ -1,5 +1,9 @@
 package io.troupe.gateway.backlog;
 
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.delegation.DelegationKeys;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -13,7 +17,6 @@ import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.ports.Mrc;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.LongStream;
@@ -40,19 +43,19 @@ public record CachingMetadataReader(VolumeId volume, Mrc mrc, Holder holder) {
   public CompletionStage<Result<Attributes>> attributes(long inode) {
     Optional<Attributes> held = holder.attributes(inode);
     return held.isPresent()
-        ? CompletableFuture.completedFuture(Result.ok(held.get()))
+        ? ok(held.get())
         : readInode(inode, r -> new VolumeCommand.GetAttributes(inode, r));
   }
 
   public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
     OptionalLong target = holder.target(parent, name);
     if (target.isPresent() && target.getAsLong() == 0) {
-      return CompletableFuture.completedFuture(Result.failed(Errno.ENOENT));
+      return failed(Errno.ENOENT);
     }
     Optional<Attributes> held =
         target.isPresent() ? holder.attributes(target.getAsLong()) : Optional.empty();
     if (held.isPresent()) {
-      return CompletableFuture.completedFuture(Result.ok(held.get()));
+      return ok(held.get());
     }
     return mrc.about(DelegationKeys.ofName(parent, name))
         .read(
@@ -71,11 +74,11 @@ public record CachingMetadataReader(VolumeId volume, Mrc mrc, Holder holder) {
       long directory, long afterCookie, int maxEntries) {
     Optional<DirectoryPage> held = holder.page(directory, afterCookie, maxEntries);
     if (held.isPresent()) {
-      return CompletableFuture.completedFuture(Result.ok(held.get()));
+      return ok(held.get());
     }
     int wanted = Math.max(1, maxEntries);
     int asked = holder.keepsListing(directory) ? Math.max(wanted, READ_AHEAD_ENTRIES) : wanted;
-    return listAtMrc(directory, afterCookie, asked).thenApply(r -> r.map(p -> first(p, wanted)));
+    return map(listAtMrc(directory, afterCookie, asked), p -> first(p, wanted));
   }
 
   private static DirectoryPage first(DirectoryPage page, int entries) {

@@ -1,5 +1,9 @@
 package io.troupe.gateway.backlog;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.errors.Done;
@@ -50,10 +54,6 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
     record NotBuffered() implements CreateOutcome {}
   }
 
-  private static <T> CompletionStage<Result<T>> completed(T value) {
-    return CompletableFuture.completedFuture(Result.ok(value));
-  }
-
   private PartitionId partition(long inode) {
     return PartitionId.ofInode(volume, inode);
   }
@@ -84,19 +84,12 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
           .get()
           .defer(partition(inode), kind, memo, operation)
           .thenCompose(
-              change -> change.isPresent() ? completed(deferred.apply(change.get())) : atMrc.get());
+              change -> change.isPresent() ? ok(deferred.apply(change.get())) : atMrc.get());
     }
     Memo.Note note = memo.before().get();
-    return backlogs
-        .get()
-        .isApplied(partition(inode), note)
-        .thenCompose(
-            taken ->
-                switch (taken) {
-                  case Result.Ok<Boolean>(Boolean isApplied) ->
-                      isApplied ? alreadyApplied.apply(note.b()) : atMrc.get();
-                  case Result.Failed<Boolean> f -> CompletableFuture.completedFuture(f.as());
-                });
+    return then(
+        backlogs.get().isApplied(partition(inode), note),
+        isApplied -> isApplied ? alreadyApplied.apply(note.b()) : atMrc.get());
   }
 
   private CompletionStage<Result<Attributes>> addName(
@@ -132,7 +125,7 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
     if (forgetRefusal(parent, name)) {
       return CompletableFuture.completedFuture(RefusedChangeTracker.error(parent));
     }
-    Function<Done, CompletionStage<Result<Done>>> atMrc =
+    AsyncResults.Step<Done, Done> atMrc =
         checked -> {
           beforeMrc.run();
           return mrc.across().once(partition(parent), memo, command);
@@ -143,13 +136,8 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
         memo,
         operation,
         change -> Done.DONE,
-        inode -> completed(Done.DONE),
-        () ->
-            AsyncResults.then(
-                backlogs
-                    .map(b -> b.checkRemoval(parent, name))
-                    .orElseGet(() -> completed(Done.DONE)),
-                atMrc));
+        inode -> done(),
+        () -> then(backlogs.map(b -> b.checkRemoval(parent, name)).orElseGet(() -> done()), atMrc));
   }
 
   private static int modeOf(FileType type, int mode) {
@@ -173,8 +161,8 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
                     change.attributes(),
                     ((Deferred.Make) change.change()).xlocs(),
                     Optional.empty())),
-        inode -> completed(new CreateOutcome.AlreadyApplied(inode)),
-        () -> completed(new CreateOutcome.NotBuffered()));
+        inode -> ok(new CreateOutcome.AlreadyApplied(inode)),
+        () -> ok(new CreateOutcome.NotBuffered()));
   }
 
   public CompletionStage<Result<Attributes>> makeNode(

@@ -1,5 +1,10 @@
 package io.troupe.gateway.backlog;
 
+import static io.troupe.actors.access.AsyncResults.both;
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.access.Grant;
 import io.troupe.actors.delegation.Claimed;
 import io.troupe.actors.delegation.DelegationKeys;
@@ -44,7 +49,6 @@ import java.util.stream.Stream;
  * Confined to the gateway actor, except that the mounting thread calls {@code enable}.
  */
 public final class MetadataWriteBack {
-  private static final Result<Done> OK = Result.ok(Done.DONE);
 
   /** Longer than an attempt to take a mount over. */
   private static final Duration RECOVERED_OPEN_RETENTION = Duration.ofMinutes(2);
@@ -306,24 +310,18 @@ public final class MetadataWriteBack {
                         List.of(),
                         context.opens().get().session(),
                         r));
-    return answer.thenApply(
-        result ->
-            result.map(
-                t -> t.upTo() >= note.d() && (t.refusedFrom() == 0 || t.refusedFrom() > note.d())));
+    return map(
+        answer, t -> t.upTo() >= note.d() && (t.refusedFrom() == 0 || t.refusedFrom() > note.d()));
   }
 
   /** See {@link io.troupe.gateway.delegation.Writes#handOver}. */
   public CompletionStage<Result<Done>> flush(int partition) {
-    return flusher(partition)
-        .map(BacklogFlusher::flush)
-        .orElseGet(() -> CompletableFuture.completedFuture(OK));
+    return flusher(partition).map(BacklogFlusher::flush).orElseGet(() -> done());
   }
 
   /** See {@link BacklogFlusher#flushAndSync}. */
   public CompletionStage<Result<Boolean>> flushAndSync(int partition) {
-    return flusher(partition)
-        .map(BacklogFlusher::flushAndSync)
-        .orElseGet(() -> CompletableFuture.completedFuture(Result.ok(false)));
+    return flusher(partition).map(BacklogFlusher::flushAndSync).orElseGet(() -> ok(false));
   }
 
   /**
@@ -353,18 +351,16 @@ public final class MetadataWriteBack {
 
   private CompletionStage<Result<Optional<Attributes>>> syncReport(
       PartitionId partition, Attributes reported, long refusedBefore) {
-    return flushAndSync(partition.number())
-        .thenApply(
-            result ->
-                result.map(
-                    isSynced ->
-                        isSynced && refused.batches() == refusedBefore
-                            ? Optional.of(reported)
-                            : Optional.empty()));
+    return map(
+        flushAndSync(partition.number()),
+        isSynced ->
+            isSynced && refused.batches() == refusedBefore
+                ? Optional.of(reported)
+                : Optional.empty());
   }
 
   private static CompletionStage<Result<Optional<Attributes>>> notReported() {
-    return CompletableFuture.completedFuture(Result.ok(Optional.empty()));
+    return ok(Optional.empty());
   }
 
   /** Returns the partitions that have unflushed changes. */
@@ -401,7 +397,7 @@ public final class MetadataWriteBack {
     CompletionStage<Result<Done>> flushed =
         context.holder().isDeferred(DelegationKeys.ofName(directory, name))
             ? flush(PartitionId.numberOf(directory))
-            : CompletableFuture.completedFuture(OK);
+            : done();
     return flushed.thenApply(
         r -> refused.forgetName(directory, name) ? RefusedChangeTracker.error(directory) : r);
   }
@@ -418,9 +414,9 @@ public final class MetadataWriteBack {
    * @return EIO if some changes remain unflushed
    */
   public CompletionStage<Result<Done>> recover(BacklogShelf store, OptionalLong dead) {
-    CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(OK);
+    CompletionStage<Result<Done>> all = done();
     for (BacklogShelf.Entry entry : store.abandoned(dead)) {
-      all = all.thenCombine(recover(entry), (a, b) -> a instanceof Result.Ok<Done> ? b : a);
+      all = both(all, recover(entry));
     }
     return all;
   }

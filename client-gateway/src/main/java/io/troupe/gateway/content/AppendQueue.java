@@ -1,5 +1,7 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.failed;
+
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import java.util.ArrayDeque;
@@ -53,8 +55,7 @@ final class AppendQueue {
   CompletionStage<Result<Long>> enqueue(Supplier<CompletionStage<Result<Long>>> append) {
     Append mine = new Append(append, new CompletableFuture<>());
     if (waiting.size() >= MAX_WAITING) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EIO, "too many appends are queued for one file"));
+      return failed(Errno.EIO, "too many appends are queued for one file");
     }
     waiting.add(mine);
     runQueued();

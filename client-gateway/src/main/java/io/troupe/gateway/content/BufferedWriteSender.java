@@ -1,5 +1,7 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.done;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -160,7 +162,7 @@ final class BufferedWriteSender {
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
     long sequence = writeBack.isRuleEnabled(reason.rule) ? buffer.lastOverlapping(from, to) : 0;
     if (sequence == 0 || (reason == WriteDrainReason.PUBLISH && !isMetadataAhead())) {
-      return CompletableFuture.completedFuture(OK);
+      return done();
     }
     if (reason != WriteDrainReason.BACKGROUND && sequence == buffer.lastSequence()) {
       buffer.sealTail();
@@ -550,7 +552,7 @@ final class BufferedWriteSender {
               () ->
                   toClaim.isPresent()
                       ? writeBack.becomeSoleWriter(open.file(), toClaim.get().attributes())
-                      : CompletableFuture.completedFuture(OK),
+                      : done(),
               claimed -> {
                 isVerifying = false;
                 pump();

@@ -1,5 +1,7 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.map;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -315,7 +317,7 @@ public final class DataWriteBack {
                 r ->
                     new VolumeCommand.ReportSize(
                         file.inode(), shown.truncateEpoch(), 0, shown.mtime(), false, r));
-    return reported.thenApply(result -> result.map(attributes -> Done.DONE));
+    return map(reported, attributes -> Done.DONE);
   }
 
   void after(Duration delay, Runnable action) {

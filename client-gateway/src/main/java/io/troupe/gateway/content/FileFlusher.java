@@ -1,5 +1,11 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
+import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -172,8 +178,9 @@ public final class FileFlusher {
   private CompletionStage<Result<Done>> reportSizeForRecall(OpenInode open) {
     long writes = open.content().writesDone();
     Optional<FileWriteState.SizeReport> report = open.content().reportForRecall();
-    return reportIfPresent(open, report, true)
-        .thenApply(r -> r.map(done -> open.content().onRecallReported(writes, report)));
+    return map(
+        reportIfPresent(open, report, true),
+        done -> open.content().onRecallReported(writes, report));
   }
 
   /**
@@ -196,10 +203,8 @@ public final class FileFlusher {
       OpenInode open, Optional<FileWriteState.SizeReport> pending, boolean answersRecall) {
     return pending
         .map(
-            known ->
-                report(open.file(), known, false, answersRecall)
-                    .thenApply(r -> r.map(attributes -> Done.DONE)))
-        .orElseGet(() -> CompletableFuture.completedFuture(OK));
+            known -> map(report(open.file(), known, false, answersRecall), attributes -> Done.DONE))
+        .orElseGet(() -> done());
   }
 
   /** Reports the file size to the MRC while a flush is still waiting for OSDs. */
@@ -360,20 +365,21 @@ public final class FileFlusher {
         || known.removesMark().isPresent()) {
       return reportAtMrc(file, known, durable, answersRecall);
     }
-    return backlogs
-        .get()
-        .reportDurably(
-            file.inode(),
-            known.truncateEpoch(),
-            known.sizeBytes(),
-            known.mtime(),
-            known.clearPrivileges())
-        .thenCompose(
-            result ->
-                result instanceof Result.Ok<Optional<Attributes>>(var reported)
-                        && reported.isEmpty()
-                    ? reportAtMrc(file, known, true, answersRecall)
-                    : CompletableFuture.completedFuture(result.map(Optional::orElseThrow)));
+    var withBacklog =
+        backlogs
+            .get()
+            .reportDurably(
+                file.inode(),
+                known.truncateEpoch(),
+                known.sizeBytes(),
+                known.mtime(),
+                known.clearPrivileges());
+    return then(
+        withBacklog,
+        reported ->
+            reported.isPresent()
+                ? ok(reported.get())
+                : reportAtMrc(file, known, true, answersRecall));
   }
 
   private CompletionStage<Result<Attributes>> reportAtMrc(
@@ -447,7 +453,7 @@ public final class FileFlusher {
     for (PendingSyncTracker.SyncRequest q : requests) {
       replies.add(sync(q.osd(), q.file(), false).thenApply(reply -> onPendingSynced(q, reply)));
     }
-    return allOf(replies);
+    return AsyncResults.allOf(replies);
   }
 
   private Result<Done> onPendingSynced(PendingSyncTracker.SyncRequest q, Result<Synced> reply) {
@@ -463,12 +469,8 @@ public final class FileFlusher {
         Errno.EIO, "OSD " + q.osd() + " lost unsynced data of " + missing + " files");
   }
 
-  /** Completes when all stages have, with the first failure if there is one. */
+  /** See {@link AsyncResults#allOf}. */
   public static CompletionStage<Result<Done>> allOf(List<CompletionStage<Result<Done>>> replies) {
-    CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(OK);
-    for (CompletionStage<Result<Done>> reply : replies) {
-      all = all.thenCombine(reply, (a, b) -> a instanceof Result.Ok<Done> ? b : a);
-    }
-    return all;
+    return AsyncResults.allOf(replies);
   }
 }

@@ -1,5 +1,8 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -12,7 +15,6 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
@@ -57,8 +59,7 @@ public record FileSpaceQueries(ClusterPort cluster, Mrc mrc) {
   public CompletionStage<Result<Long>> seek(OpenInode open, long offset, boolean hole) {
     long size = open.content().sizeBytes();
     if (offset < 0 || offset >= size) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.ENXIO, "offset is outside the file"));
+      return failed(Errno.ENXIO, "offset is outside the file");
     }
     SparseFileScanner sparseFileScanner =
         holes(open.file(), open.content().target().xlocs().first(), size);
@@ -86,7 +87,7 @@ public record FileSpaceQueries(ClusterPort cluster, Mrc mrc) {
             result -> {
               if (!(result instanceof Result.Ok<FileDescription>(FileDescription d))
                   || d.xlocs().isEmpty()) {
-                return CompletableFuture.completedFuture(Result.ok(size));
+                return ok(size);
               }
               return holes(file, d.xlocs().get().first(), size).allocatedBytes(PARTS_PER_STAT);
             })

@@ -1,9 +1,13 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.recover;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -16,17 +20,14 @@ public record HolePuncher(OpenFileIo content, FileFlusher flusher, FileSpaceQuer
 
   /** Punches the part of the range that lies within the file. The size does not change. */
   public CompletionStage<Result<Done>> punch(OpenInode open, long offset, long end) {
-    return content
-        .refreshSizeIfShorter(open, end)
-        .thenCompose(
-            refreshed -> {
-              long last = Math.min(end, open.content().sizeBytes());
-              return refreshed instanceof Result.Failed<Done>
-                  ? CompletableFuture.completedFuture(refreshed)
-                  : last - offset <= CHUNK_BYTES
-                      ? content.punch(open, offset, last)
-                      : syncAndContinue(open, offset, last);
-            });
+    return then(
+        content.refreshSizeIfShorter(open, end),
+        refreshed -> {
+          long last = Math.min(end, open.content().sizeBytes());
+          return last - offset <= CHUNK_BYTES
+              ? content.punch(open, offset, last)
+              : syncAndContinue(open, offset, last);
+        });
   }
 
   private CompletionStage<Result<Done>> syncAndContinue(OpenInode open, long offset, long end) {
@@ -44,30 +45,14 @@ public record HolePuncher(OpenFileIo content, FileFlusher flusher, FileSpaceQuer
 
   /** Continues at the next data, if there is any. */
   private CompletionStage<Result<Done>> content(OpenInode open, long offset, long end) {
-    return space
-        .seek(open, offset, false)
-        .thenCompose(
-            found ->
-                switch (found) {
-                  case Result.Ok<Long>(Long at) when at < end -> punchChunk(open, at, end);
-                  case Result.Ok<Long> beyond -> done();
-                  case Result.Failed<Long> f when f.errno() == Errno.ENXIO -> done();
-                  case Result.Failed<Long> f -> CompletableFuture.completedFuture(f.as());
-                });
+    var nextData = recover(space.seek(open, offset, false), Errno.ENXIO, none -> ok(end));
+    return then(nextData, at -> at < end ? punchChunk(open, at, end) : done());
   }
 
   private CompletionStage<Result<Done>> punchChunk(OpenInode open, long offset, long end) {
     long until = Math.min(end, offset + CHUNK_BYTES);
-    return content
-        .punch(open, offset, until)
-        .thenCompose(
-            punched ->
-                punched instanceof Result.Ok<Done> && until < end
-                    ? syncAndContinue(open, until, end)
-                    : CompletableFuture.completedFuture(punched));
-  }
-
-  private static CompletionStage<Result<Done>> done() {
-    return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    return then(
+        content.punch(open, offset, until),
+        punched -> until < end ? syncAndContinue(open, until, end) : done());
   }
 }

@@ -1,5 +1,9 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -57,28 +61,26 @@ record MigratedFileSync(ClusterPort cluster, Mrc mrc, Timer timer) {
     long now = timer.nanos();
     return open.locationRefresh().isStale(now)
         ? open.locationRefresh().refresh(now, () -> describe(open, now)).reply()
-        : CompletableFuture.completedFuture(Result.ok(Done.DONE));
+        : done();
   }
 
   private CompletionStage<Result<Done>> describe(OpenInode open, long now) {
     CompletionStage<Result<FileDescription>> asked =
         mrc.ask(open.file().partition(), r -> new VolumeCommand.Describe(open.file().inode(), r));
-    return asked.thenApply(
-        result ->
-            result.map(
-                d -> {
-                  open.content().applyDescription(d);
-                  open.sizeRefresh().markRefreshed(now);
-                  open.locationRefresh().markRefreshed(now);
-                  return Done.DONE;
-                }));
+    return map(
+        asked,
+        d -> {
+          open.content().applyDescription(d);
+          open.sizeRefresh().markRefreshed(now);
+          open.locationRefresh().markRefreshed(now);
+          return Done.DONE;
+        });
   }
 
   /** Asks all current OSDs, because only one OSD of a stripe has the former OSD's data. */
   private CompletionStage<Result<Synced>> askCurrentOsds(
       OpenInode open, XLocSet now, OsdId former) {
-    CompletionStage<Result<Synced>> all =
-        CompletableFuture.completedFuture(Result.ok(Synced.UNKNOWN));
+    CompletionStage<Result<Synced>> all = ok(Synced.UNKNOWN);
     for (OsdId osd : now.first().osds()) {
       CompletionStage<Result<Synced>> one =
           cluster.askReplica(osd, open.file(), r -> new ReplicaCommand.SyncOf(former, r));

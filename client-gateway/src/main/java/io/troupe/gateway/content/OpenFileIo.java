@@ -1,5 +1,11 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.both;
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -83,7 +89,7 @@ public record OpenFileIo(
    */
   public CompletionStage<Result<Done>> revalidateSize(OpenInode open, long offset) {
     if (!open.sizeRefresh().isStale(now())) {
-      return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+      return done();
     }
     return offset < open.content().sizeBytes() || mrc.isRelaxed()
         ? refreshSizeBestEffort(open)
@@ -115,12 +121,8 @@ public record OpenFileIo(
     if (open.content().sizeBytes() - offset >= destination.byteSize()) {
       return readWithinKnownSize(open, offset, destination);
     }
-    return revalidateSize(open, offset)
-        .thenCompose(
-            refreshed ->
-                refreshed instanceof Result.Failed<Done> f
-                    ? CompletableFuture.completedFuture(f.as())
-                    : readWithinKnownSize(open, offset, destination));
+    return then(
+        revalidateSize(open, offset), refreshed -> readWithinKnownSize(open, offset, destination));
   }
 
   private CompletionStage<Result<Integer>> readWithinKnownSize(
@@ -128,28 +130,33 @@ public record OpenFileIo(
     FileWriteState known = open.content();
     long left = known.sizeBytes() - offset;
     if (left <= 0 || destination.byteSize() == 0) {
-      return CompletableFuture.completedFuture(Result.ok(0));
+      return ok(0);
     }
     MemorySegment wanted =
         left < destination.byteSize() ? destination.asSlice(0, left) : destination;
     long end = offset + wanted.byteSize();
     if (end > known.readLimitBytes()) {
-      return refreshAndRetry(open, end, () -> readWithinKnownSize(open, offset, destination));
+      return then(
+          refreshFromMrc(open, end), done -> readWithinKnownSize(open, offset, destination));
     }
     FileWriteState.Target t = known.target();
     WriteReplayer.ReadObserver replies = writeReplayer.readObserver(open);
-    return io.transfer(
-            ObjectRequest.Kind.READ, open.file(), t.xlocs(), t.epoch(), offset, wanted, replies)
-        .thenCompose(
-            result ->
-                replies.truncateEpoch() > known.truncateEpoch()
-                    ? readAfterTruncate(open, offset, destination, replies.truncateEpoch(), result)
-                    : mayHaveMigrated(result)
-                        ? retryIfMigrated(
-                            open, t, result, () -> readWithinKnownSize(open, offset, destination))
-                        : replies.isCurrent()
-                            ? CompletableFuture.completedFuture(result)
-                            : readAfterReplay(open, offset, destination, replies, result));
+    var read =
+        io.transfer(
+            ObjectRequest.Kind.READ, open.file(), t.xlocs(), t.epoch(), offset, wanted, replies);
+    return read.thenCompose(
+        result -> {
+          if (replies.truncateEpoch() > known.truncateEpoch()) {
+            return readAfterTruncate(open, offset, destination, replies.truncateEpoch(), result);
+          }
+          if (mayHaveMigrated(result)) {
+            return retryIfMigrated(
+                open, t, result, () -> readWithinKnownSize(open, offset, destination));
+          }
+          return replies.isCurrent()
+              ? CompletableFuture.completedFuture(result)
+              : readAfterReplay(open, offset, destination, replies, result);
+        });
   }
 
   /** Handles a read from an OSD that lacked some of this client's writes. */
@@ -159,38 +166,24 @@ public record OpenFileIo(
       MemorySegment destination,
       WriteReplayer.ReadObserver replies,
       Result<Integer> before) {
-    return replies
-        .replayMissing()
-        .thenCompose(
-            again ->
-                again instanceof Result.Ok<Boolean>(Boolean isNewer)
-                    ? isNewer
-                        ? readWithinKnownSize(open, offset, destination)
-                        : CompletableFuture.completedFuture(before)
-                    : CompletableFuture.completedFuture(again.map(no -> 0)));
+    return then(
+        replies.replayMissing(),
+        isNewer ->
+            isNewer
+                ? readWithinKnownSize(open, offset, destination)
+                : CompletableFuture.completedFuture(before));
   }
 
   /** Handles a read that revealed a truncate: zeros that were read may lie beyond the new end. */
   private CompletionStage<Result<Integer>> readAfterTruncate(
       OpenInode open, long offset, MemorySegment destination, int epoch, Result<Integer> before) {
-    return refreshAndRetry(
-        open,
-        offset + destination.byteSize(),
-        () ->
+    return then(
+        refreshFromMrc(open, offset + destination.byteSize()),
+        done ->
             epoch <= open.content().truncateEpoch()
                 ? readWithinKnownSize(open, offset, destination)
                 // An MRC that has lost its disk knows less than the OSDs.
                 : CompletableFuture.completedFuture(before));
-  }
-
-  private CompletionStage<Result<Integer>> refreshAndRetry(
-      OpenInode open, long end, Supplier<CompletionStage<Result<Integer>>> read) {
-    return refreshFromMrc(open, end)
-        .thenCompose(
-            refreshed ->
-                refreshed instanceof Result.Failed<Done> f
-                    ? CompletableFuture.completedFuture(f.as())
-                    : read.get());
   }
 
   /**
@@ -227,9 +220,7 @@ public record OpenFileIo(
 
   /** Fetches the current size from the MRC if the known size is less than {@code end}. */
   CompletionStage<Result<Done>> refreshSizeIfShorter(OpenInode open, long end) {
-    return end <= open.content().sizeBytes()
-        ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
-        : refreshFromMrc(open, 0);
+    return end <= open.content().sizeBytes() ? done() : refreshFromMrc(open, 0);
   }
 
   /**
@@ -238,16 +229,12 @@ public record OpenFileIo(
    * @return the first failure in offset order, after which parts of the range may be unchanged
    */
   CompletionStage<Result<Done>> punch(OpenInode open, long offset, long end) {
-    CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    CompletionStage<Result<Done>> all = done();
     for (long at = offset; at < end; ) {
       long next = Math.min(end, (at / ZeroBuffer.MAX_BYTES + 1) * ZeroBuffer.MAX_BYTES);
       Write write = new Write(open, new HolePosition(at), ZeroBuffer.of(next - at), retry.begin());
       writeReplayer.admitWrite(open, 0, () -> attempt(write));
-      all =
-          all.thenCombine(
-              write.done(),
-              (before, one) ->
-                  before instanceof Result.Ok<Done> ? one.map(n -> Done.DONE) : before);
+      all = both(all, map(write.done(), written -> Done.DONE));
       at = next;
     }
     return all;
@@ -258,13 +245,12 @@ public record OpenFileIo(
    * because no OSD is involved that could reveal another client's truncate.
    */
   public CompletionStage<Result<Done>> extendTo(OpenInode open, long endOffset) {
-    return refreshFromMrc(open, 0)
-        .thenCompose(
-            refreshed ->
-                refreshed instanceof Result.Failed<Done> || endOffset <= open.content().sizeBytes()
-                    ? CompletableFuture.completedFuture(refreshed)
-                    : write(open, endOffset, MemorySegment.NULL)
-                        .thenApply(r -> r.map(none -> Done.DONE)));
+    return then(
+        refreshFromMrc(open, 0),
+        refreshed ->
+            endOffset <= open.content().sizeBytes()
+                ? done()
+                : map(write(open, endOffset, MemorySegment.NULL), none -> Done.DONE));
   }
 
   /**
@@ -299,7 +285,7 @@ public record OpenFileIo(
     } else {
       begin.run();
     }
-    return write.done().thenApply(result -> result.map(written -> end.offset));
+    return map(write.done(), written -> end.offset);
   }
 
   /** A write in progress, and the future of its caller. */
@@ -559,7 +545,7 @@ public record OpenFileIo(
    * @param end a pending truncate to a size below this offset is completed first
    */
   private CompletionStage<Result<Done>> refreshFromMrc(OpenInode open, long end) {
-    return describe(open, end).thenApply(result -> result.map(d -> Done.DONE));
+    return map(describe(open, end), d -> Done.DONE);
   }
 
   /**
@@ -578,20 +564,20 @@ public record OpenFileIo(
     long asked = now();
     CompletionStage<Result<FileDescription>> s =
         mrc.about(inode).ask(open.file().partition(), r -> new VolumeCommand.Describe(inode, r));
-    return s.thenCompose(
-            result ->
-                result instanceof Result.Ok<FileDescription>(FileDescription d)
-                        && d.pendingCut().filter(cut -> cut.sizeBytes() < end).isPresent()
+    var current =
+        then(
+            s,
+            d ->
+                d.pendingCut().filter(cut -> cut.sizeBytes() < end).isPresent()
                     ? finishTruncate(open)
-                    : CompletableFuture.completedFuture(result))
-        .thenApply(
-            result ->
-                result.map(
-                    d -> {
-                      open.content().applyDescription(d);
-                      open.sizeRefresh().markRefreshed(asked);
-                      return d;
-                    }));
+                    : ok(d));
+    return map(
+        current,
+        d -> {
+          open.content().applyDescription(d);
+          open.sizeRefresh().markRefreshed(asked);
+          return d;
+        });
   }
 
   /** Completes a pending truncate, with the same disk timeout as reads and writes. */

@@ -1,5 +1,8 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -111,15 +114,13 @@ public final class OpenInode {
   }
 
   private CompletionStage<Result<Done>> drain(WriteDrainReason reason, long from, long to) {
-    return sender
-        .map(s -> s.drain(reason, from, to))
-        .orElseGet(() -> CompletableFuture.completedFuture(Result.ok(Done.DONE)));
+    return sender.map(s -> s.drain(reason, from, to)).orElseGet(() -> done());
   }
 
   /** Runs an action after {@link #drain}, unless that fails. */
   public <T> CompletionStage<Result<T>> afterDrain(
       WriteDrainReason reason, Supplier<CompletionStage<Result<T>>> action) {
-    return sender.isEmpty() ? action.get() : then(drain(reason), action);
+    return sender.isEmpty() ? action.get() : then(drain(reason), drained -> action.get());
   }
 
   /** Runs a read when the OSDs have the buffered writes to its range. */
@@ -127,7 +128,7 @@ public final class OpenInode {
       long offset, long length, Supplier<CompletionStage<Result<T>>> read) {
     long end = offset + Math.min(length, Long.MAX_VALUE - offset);
     return content.hasBufferedWrites()
-        ? then(drain(WriteDrainReason.READ, offset, end), read)
+        ? then(drain(WriteDrainReason.READ, offset, end), drained -> read.get())
         : read.get();
   }
 
@@ -157,15 +158,6 @@ public final class OpenInode {
   public void bypassJournal() {
     hasBypassedJournal = true;
     sender.ifPresent(BufferedWriteSender::bypassed);
-  }
-
-  private static <T> CompletionStage<Result<T>> then(
-      CompletionStage<Result<Done>> drained, Supplier<CompletionStage<Result<T>>> action) {
-    return drained.thenCompose(
-        result ->
-            result instanceof Result.Failed<Done> f
-                ? CompletableFuture.completedFuture(f.as())
-                : action.get());
   }
 
   /** Whether setting that modification time has to wait for the buffered writes. */

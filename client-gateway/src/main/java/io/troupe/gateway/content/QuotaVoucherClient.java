@@ -1,5 +1,11 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.recover;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -61,7 +67,7 @@ public record QuotaVoucherClient(
   /** Reserves quota for a file to grow to this length, also after its close; EDQUOT. */
   public CompletionStage<Result<Done>> preallocate(OpenInode open, long end) {
     if (!hasQuotas.getAsBoolean() || end <= open.content().sizeBytes()) {
-      return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+      return done();
     }
     // An older MRC issues a voucher, which must not replace that of the writes.
     VolumeCommand.Writer writer =
@@ -69,29 +75,28 @@ public record QuotaVoucherClient(
     return retryWhileBusy(
         timer.awakeNanos() + BUSY_TIMEOUT.toNanos(),
         () ->
-            mrc.across()
-                .<Voucher>ask(
-                    open.file().partition(), r -> new VolumeCommand.Vouch(writer, end, 0, r, true))
-                .thenApply(answer -> answer.map(voucher -> Done.DONE)));
+            map(
+                mrc.across()
+                    .<Voucher>ask(
+                        open.file().partition(),
+                        r -> new VolumeCommand.Vouch(writer, end, 0, r, true)),
+                voucher -> Done.DONE));
   }
 
   private CompletionStage<Result<Done>> retryWhileBusy(
       long until, Supplier<CompletionStage<Result<Done>>> request) {
-    return request
-        .get()
-        .thenCompose(
-            answer -> {
-              if (!(answer instanceof Result.Failed<Done> f) || !FileQuotaVoucher.isBusy(f)) {
-                return CompletableFuture.completedFuture(answer);
-              }
-              if (timer.awakeNanos() - until > 0) {
-                return CompletableFuture.completedFuture(Result.failed(Errno.EDQUOT, f.detail()));
-              }
+    return recover(
+        request.get(),
+        Errno.EBUSY,
+        f -> {
+          if (timer.awakeNanos() - until > 0) {
+            return failed(Errno.EDQUOT, f.detail());
+          }
 
-              CompletableFuture<Done> paused = new CompletableFuture<>();
-              timer.after(PAUSE, () -> paused.complete(Done.DONE));
-              return paused.thenCompose(done -> retryWhileBusy(until, request));
-            });
+          CompletableFuture<Done> paused = new CompletableFuture<>();
+          timer.after(PAUSE, () -> paused.complete(Done.DONE));
+          return paused.thenCompose(done -> retryWhileBusy(until, request));
+        });
   }
 
   private CompletionStage<Result<Voucher>> obtain(
@@ -99,10 +104,7 @@ public record QuotaVoucherClient(
     long reach = request.reachBytes() + request.spareBytes();
     return tryBuffered(b -> b.issueVoucher(request.writer(), epoch, request.heldBytes(), reach))
         .thenCompose(
-            isIssued ->
-                isIssued
-                    ? CompletableFuture.completedFuture(Result.ok(new Voucher(epoch, reach)))
-                    : requestFromMrc(file, request));
+            isIssued -> isIssued ? ok(new Voucher(epoch, reach)) : requestFromMrc(file, request));
   }
 
   private CompletionStage<Boolean> tryBuffered(

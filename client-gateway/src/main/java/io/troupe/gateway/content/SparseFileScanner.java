@@ -1,11 +1,14 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaExtents;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongBinaryOperator;
 
@@ -65,24 +68,18 @@ record SparseFileScanner(ReplicaLocation replica, long sizeBytes, ExtentSource e
 
   private CompletionStage<Result<Long>> nextData(int column, long offset, long from, int parts) {
     if (parts == 0) { // the range may just have been truncated; treat it as data
-      return CompletableFuture.completedFuture(Result.ok(Math.max(offset, from * objectBytes())));
+      return ok(Math.max(offset, from * objectBytes()));
     }
-    return extentSource
-        .extents(replica.osds().get(column), from)
-        .thenCompose(
-            answer -> {
-              if (!(answer instanceof Result.Ok<ReplicaExtents>(ReplicaExtents part))) {
-                return CompletableFuture.completedFuture(answer.map(p -> NONE));
-              }
-              for (ReplicaExtents.Extent e : part.extents()) {
-                if (start(e) + e.lengthBytes() > offset) {
-                  return CompletableFuture.completedFuture(Result.ok(Math.max(offset, start(e))));
-                }
-              }
-              return isLast(part)
-                  ? CompletableFuture.completedFuture(Result.ok(NONE))
-                  : nextData(column, offset, part.nextObject(), parts - 1);
-            });
+    return then(
+        extentSource.extents(replica.osds().get(column), from),
+        part -> {
+          for (ReplicaExtents.Extent e : part.extents()) {
+            if (start(e) + e.lengthBytes() > offset) {
+              return ok(Math.max(offset, start(e)));
+            }
+          }
+          return isLast(part) ? ok(NONE) : nextData(column, offset, part.nextObject(), parts - 1);
+        });
   }
 
   private boolean isLast(ReplicaExtents part) {
@@ -111,26 +108,22 @@ record SparseFileScanner(ReplicaLocation replica, long sizeBytes, ExtentSource e
    */
   private CompletionStage<Result<Long>> nextHole(int column, long at, int parts) {
     if (at >= sizeBytes || parts == 0) {
-      return CompletableFuture.completedFuture(Result.ok(Math.min(at, sizeBytes)));
+      return ok(Math.min(at, sizeBytes));
     }
-    return extentSource
-        .extents(replica.osds().get(column), at / objectBytes())
-        .thenCompose(
-            answer -> {
-              if (!(answer instanceof Result.Ok<ReplicaExtents>(ReplicaExtents part))) {
-                return CompletableFuture.completedFuture(answer.map(p -> NONE));
-              }
-              long next = at;
-              for (ReplicaExtents.Extent e : part.extents()) {
-                long end = start(e) + e.lengthBytes();
-                if (start(e) <= next && next < end) {
-                  next = end % objectBytes() == 0 ? end + stripeGapBytes() : end;
-                }
-              }
-              return isLast(part) || next / objectBytes() < part.nextObject()
-                  ? CompletableFuture.completedFuture(Result.ok(Math.min(next, sizeBytes)))
-                  : nextHole(column, next, parts - 1);
-            });
+    return then(
+        extentSource.extents(replica.osds().get(column), at / objectBytes()),
+        part -> {
+          long next = at;
+          for (ReplicaExtents.Extent e : part.extents()) {
+            long end = start(e) + e.lengthBytes();
+            if (start(e) <= next && next < end) {
+              next = end % objectBytes() == 0 ? end + stripeGapBytes() : end;
+            }
+          }
+          return isLast(part) || next / objectBytes() < part.nextObject()
+              ? ok(Math.min(next, sizeBytes))
+              : nextHole(column, next, parts - 1);
+        });
   }
 
   /** Returns the distance from the end of an object to the next object of its column. */
@@ -140,8 +133,9 @@ record SparseFileScanner(ReplicaLocation replica, long sizeBytes, ExtentSource e
 
   /** Returns the allocated size, or the file size if that would take too many requests. */
   CompletionStage<Result<Long>> allocatedBytes(int maxParts) {
-    return queryAllColumns(c -> allocated(c, 0, 0, maxParts), SparseFileScanner::sum)
-        .thenApply(r -> r.map(sum -> sum == NONE ? sizeBytes : sum));
+    return map(
+        queryAllColumns(c -> allocated(c, 0, 0, maxParts), SparseFileScanner::sum),
+        sum -> sum == NONE ? sizeBytes : sum);
   }
 
   private static long sum(long one, long other) {
@@ -150,20 +144,16 @@ record SparseFileScanner(ReplicaLocation replica, long sizeBytes, ExtentSource e
 
   private CompletionStage<Result<Long>> allocated(int column, long from, long sum, int parts) {
     if (parts == 0) {
-      return CompletableFuture.completedFuture(Result.ok(NONE));
+      return ok(NONE);
     }
-    return extentSource
-        .extents(replica.osds().get(column), from)
-        .thenCompose(
-            answer -> {
-              if (!(answer instanceof Result.Ok<ReplicaExtents>(ReplicaExtents part))) {
-                return CompletableFuture.completedFuture(answer.map(p -> NONE));
-              }
-              long more =
-                  sum + part.extents().stream().mapToLong(ReplicaExtents.Extent::lengthBytes).sum();
-              return part.nextObject() == Long.MAX_VALUE
-                  ? CompletableFuture.completedFuture(Result.ok(more))
-                  : allocated(column, part.nextObject(), more, parts - 1);
-            });
+    return then(
+        extentSource.extents(replica.osds().get(column), from),
+        part -> {
+          long more =
+              sum + part.extents().stream().mapToLong(ReplicaExtents.Extent::lengthBytes).sum();
+          return part.nextObject() == Long.MAX_VALUE
+              ? ok(more)
+              : allocated(column, part.nextObject(), more, parts - 1);
+        });
   }
 }

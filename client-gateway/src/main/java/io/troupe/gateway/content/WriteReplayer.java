@@ -1,5 +1,7 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
@@ -202,8 +204,7 @@ public final class WriteReplayer {
      * flush reports any permanent loss.
      */
     CompletionStage<Result<Boolean>> replayMissing() {
-      CompletionStage<Result<Boolean>> all =
-          CompletableFuture.completedFuture(Result.ok(!isCurrent()));
+      CompletionStage<Result<Boolean>> all = ok(!isCurrent());
       for (Map.Entry<OsdId, Long> e : staleOsds.entrySet()) {
         all = all.thenCombine(replay(open, e.getKey(), e.getValue()), ReadObserver::and);
       }

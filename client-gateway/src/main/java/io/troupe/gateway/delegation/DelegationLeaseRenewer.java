@@ -1,6 +1,7 @@
 package io.troupe.gateway.delegation;
 
-import io.troupe.actors.access.AsyncResults;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.errors.Done;
@@ -369,7 +370,7 @@ final class DelegationLeaseRenewer {
     // Ending the lease releases the exclusive delegations, which must protect the remaining
     // backlog.
     CompletionStage<Result<Done>> asked =
-        AsyncResults.then(
+        then(
             context.writes().handOver(partition),
             flushed ->
                 context

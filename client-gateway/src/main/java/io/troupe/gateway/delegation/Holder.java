@@ -1,5 +1,8 @@
 package io.troupe.gateway.delegation;
 
+import static io.troupe.actors.access.AsyncResults.both;
+import static io.troupe.actors.access.AsyncResults.done;
+
 import io.troupe.actors.delegation.Claimed;
 import io.troupe.actors.delegation.DelegationKeys;
 import io.troupe.actors.delegation.Recall;
@@ -25,7 +28,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -410,14 +412,12 @@ public final class Holder implements Delegations {
 
   /** Completes when the MRC has all changes now buffered for these partitions, or with EIO. */
   public CompletionStage<Result<Done>> handOver(List<Integer> partitions) {
-    CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    CompletionStage<Result<Done>> all = done();
     for (int partition :
         rules.contains(DelegationClientSafetyRule.DEFERRED_FIRST)
             ? partitions
             : List.<Integer>of()) {
-      all =
-          all.thenCombine(
-              context.writes().handOver(partition), (a, b) -> a instanceof Result.Ok<Done> ? b : a);
+      all = both(all, context.writes().handOver(partition));
     }
     return all;
   }

@@ -1,5 +1,10 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -47,16 +52,16 @@ record DirectoryOperations(
 
   CompletionStage<Result<DirectoryPage>> readDirectory(
       long inode, long afterCookie, int maxEntries) {
-    return files
-        .overlaid(() -> reads.list(inode, afterCookie, maxEntries), DirectoryOperations::overlay)
-        .thenCompose(
-            r ->
-                r instanceof Result.Ok<DirectoryPage>(DirectoryPage p)
-                        && p.entries().isEmpty()
-                        && !p.last()
-                    // all entries of this page were just removed
-                    ? readDirectory(inode, p.next(), maxEntries)
-                    : CompletableFuture.completedFuture(r));
+    var listed =
+        files.overlaid(
+            () -> reads.list(inode, afterCookie, maxEntries), DirectoryOperations::overlay);
+    // An empty page before the last one means that all of its entries were just removed.
+    return then(
+        listed,
+        page ->
+            page.entries().isEmpty() && !page.last()
+                ? readDirectory(inode, page.next(), maxEntries)
+                : ok(page));
   }
 
   private static DirectoryPage overlay(DirectoryPage page, UnaryOperator<Attributes> overlay) {
@@ -70,8 +75,7 @@ record DirectoryOperations(
   CompletionStage<Result<Done>> rename(
       long parent, Name name, long newParent, Name newName, RenameMode mode) {
     if (mode.leavesWhiteout() && cluster.view().protocol() < Protocol.WHITEOUTS) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EINVAL, "whiteouts need a cluster whose nodes all run this version"));
+      return failed(Errno.EINVAL, "whiteouts need a cluster whose nodes all run this version");
     }
     Memo memo = mrc.mailbox().memo();
     Supplier<CompletionStage<Result<Done>>> rename =
@@ -95,17 +99,10 @@ record DirectoryOperations(
    */
   private CompletionStage<Result<Done>> syncBeforeReplace(
       long parent, Name name, long newParent, Name newName) {
-    return lookupStrict(newParent, newName)
-        .thenCompose(
-            old ->
-                old instanceof Result.Ok<Attributes>
-                    ? lookupStrict(parent, name)
-                    : CompletableFuture.completedFuture(old))
-        .thenCompose(
-            found ->
-                found instanceof Result.Ok<Attributes>(Attributes a) && a.isRegular()
-                    ? calls.syncWritten(new FileId(volume, a.inode()))
-                    : CompletableFuture.completedFuture(found.map(a -> Done.DONE)));
+    var replaced = lookupStrict(newParent, newName);
+    var source = then(replaced, old -> lookupStrict(parent, name));
+    return then(
+        source, a -> a.isRegular() ? calls.syncWritten(new FileId(volume, a.inode())) : done());
   }
 
   /** Avoids a relaxed read, which may miss a name that another client has just created. */

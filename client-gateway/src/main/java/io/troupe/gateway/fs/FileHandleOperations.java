@@ -1,5 +1,11 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.allOf;
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -56,13 +62,12 @@ record FileHandleOperations(
   }
 
   private static <T> CompletionStage<Result<T>> tooLarge(MemorySegment memory) {
-    return CompletableFuture.completedFuture(
-        Result.failed(
-            Errno.EINVAL,
-            "offset or length out of range; one call transfers at most "
-                + MAX_TRANSFER_BYTES
-                + " bytes, not "
-                + memory.byteSize()));
+    return failed(
+        Errno.EINVAL,
+        "offset or length out of range; one call transfers at most "
+            + MAX_TRANSFER_BYTES
+            + " bytes, not "
+            + memory.byteSize());
   }
 
   CompletionStage<Result<Integer>> read(long handle, long offset, MemorySegment destination) {
@@ -84,7 +89,7 @@ record FileHandleOperations(
       return badHandle(handle);
     }
     if (source.byteSize() == 0) {
-      return CompletableFuture.completedFuture(Result.ok(0));
+      return ok(0);
     }
     if (offset < 0 || source.byteSize() > MAX_TRANSFER_BYTES) {
       return tooLarge(source);
@@ -116,7 +121,7 @@ record FileHandleOperations(
       return badHandle(handle);
     }
     if (source.byteSize() == 0) {
-      return CompletableFuture.completedFuture(Result.ok(open.content().sizeBytes()));
+      return ok(open.content().sizeBytes());
     }
     if (source.byteSize() > MAX_TRANSFER_BYTES) {
       return tooLarge(source);
@@ -135,13 +140,7 @@ record FileHandleOperations(
     if (!clear || !open.content().requestPrivilegeClear()) {
       return write.get();
     }
-    return clearPrivileges
-        .apply(open.file().inode())
-        .thenCompose(
-            cleared ->
-                cleared instanceof Result.Failed<Attributes> f
-                    ? CompletableFuture.completedFuture(f.as())
-                    : write.get());
+    return then(clearPrivileges.apply(open.file().inode()), cleared -> write.get());
   }
 
   CompletionStage<Result<Done>> allocate(
@@ -151,28 +150,21 @@ record FileHandleOperations(
       return badHandle(handle);
     }
     if (offset < 0 || length <= 0) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EINVAL, "invalid offset or length"));
+      return failed(Errno.EINVAL, "invalid offset or length");
     }
     if (offset > Attributes.MAX_SIZE_BYTES - length) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EFBIG, "the range exceeds the maximum file size"));
+      return failed(Errno.EFBIG, "the range exceeds the maximum file size");
     }
-    return content
-        .revalidateSize(open, offset)
-        .thenCompose(
-            refreshed ->
-                refreshed instanceof Result.Failed<Done>
-                    ? CompletableFuture.completedFuture(refreshed)
-                    : allocate(open, offset, offset + length, keepsSize, clearsPrivileges));
+    return then(
+        content.revalidateSize(open, offset),
+        refreshed -> allocate(open, offset, offset + length, keepsSize, clearsPrivileges));
   }
 
   private CompletionStage<Result<Done>> allocate(
       OpenInode open, long offset, long end, boolean keepsSize, boolean clearsPrivileges) {
     if (!space.hasFreeSpace(open, end - Math.max(offset, open.content().sizeBytes()))) {
-      return CompletableFuture.completedFuture(
-          Result.failed(
-              Errno.ENOSPC, "the OSDs of file " + open.file() + " have too little free space"));
+      return failed(
+          Errno.ENOSPC, "the OSDs of file " + open.file() + " have too little free space");
     }
     return withoutPrivileges(
         open,
@@ -190,8 +182,7 @@ record FileHandleOperations(
       return badHandle(handle);
     }
     if (offset < 0 || length <= 0 || offset > Long.MAX_VALUE - length) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EINVAL, "invalid offset or length"));
+      return failed(Errno.EINVAL, "invalid offset or length");
     }
     return withoutPrivileges(
         open,
@@ -210,16 +201,12 @@ record FileHandleOperations(
     CompletionStage<Result<Done>> synced =
         open.hasUncommittedWrites() || open.content().hasBufferedWrites()
             ? flush.flush(open, FlushLevel.CLOSE)
-            : CompletableFuture.completedFuture(Result.ok(Done.DONE));
-    return synced
-        .thenCompose(
+            : done();
+    var revalidated =
+        synced.thenCompose(
             unused ->
-                open.afterDrain(WriteDrainReason.READ, () -> content.revalidateSize(open, offset)))
-        .thenCompose(
-            refreshed ->
-                refreshed instanceof Result.Failed<Done> f
-                    ? CompletableFuture.completedFuture(f.as())
-                    : space.seek(open, offset, hole));
+                open.afterDrain(WriteDrainReason.READ, () -> content.revalidateSize(open, offset)));
+    return then(revalidated, done -> space.seek(open, offset, hole));
   }
 
   CompletionStage<Result<Done>> flush(long handle) {
@@ -268,13 +255,7 @@ record FileHandleOperations(
             ? flush.syncPending(file)
             : open.releasedAt().isEmpty()
                 ? flush.flush(open, FlushLevel.FSYNC)
-                : flush
-                    .flush(open, FlushLevel.CLOSE)
-                    .thenCompose(
-                        closed ->
-                            closed instanceof Result.Ok<Done>
-                                ? flush.syncPending(file)
-                                : CompletableFuture.completedFuture(closed));
+                : then(flush.flush(open, FlushLevel.CLOSE), closed -> flush.syncPending(file));
     return synced.thenApply(open::withUnreportedLoss);
   }
 
@@ -284,7 +265,7 @@ record FileHandleOperations(
     for (OpenInode open : files.all()) {
       flushed.add(flush.flush(open, FlushLevel.FSYNC).thenApply(open::withWriteError));
     }
-    return FileFlusher.allOf(flushed)
+    return allOf(flushed)
         .thenCompose(
             open ->
                 flush

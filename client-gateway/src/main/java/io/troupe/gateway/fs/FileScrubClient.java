@@ -1,5 +1,9 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -15,7 +19,6 @@ import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
@@ -28,27 +31,21 @@ record FileScrubClient(
   CompletionStage<Result<CheckedContent>> check(long inode) {
     CompletionStage<Result<FileDescription>> s =
         mrc.read(PartitionId.ofInode(volume, inode), r -> new VolumeCommand.Describe(inode, r));
-    return s.thenCompose(
-        result ->
-            switch (result) {
-              case Result.Failed<FileDescription> f -> completed(f.as());
-              case Result.Ok<FileDescription>(FileDescription d) ->
-                  checkRemaining(
-                      new FileId(volume, inode),
-                      d.xlocs().map(x -> x.first().osds()).orElse(List.of()),
-                      0,
-                      CheckedContent.NOTHING);
-            });
-  }
-
-  private static <T> CompletionStage<Result<T>> completed(Result<T> result) {
-    return CompletableFuture.completedFuture(result);
+    FileId file = new FileId(volume, inode);
+    return then(
+        s,
+        d ->
+            checkRemaining(
+                file,
+                d.xlocs().map(x -> x.first().osds()).orElse(List.of()),
+                0,
+                CheckedContent.NOTHING));
   }
 
   private CompletionStage<Result<CheckedContent>> checkRemaining(
       FileId file, List<OsdId> osds, long fromObject, CheckedContent soFar) {
     if (osds.isEmpty()) {
-      return completed(Result.ok(soFar));
+      return ok(soFar);
     }
     OsdId osd = osds.getFirst();
     CompletionStage<Result<ReplicaExtents>> answer =
@@ -58,14 +55,11 @@ record FileScrubClient(
             left ->
                 cluster.askReplica(
                     osd, file, r -> new ReplicaCommand.FindExtents(fromObject, r, true), left));
-    return answer.thenCompose(
-        result -> {
-          if (!(result instanceof Result.Ok<ReplicaExtents>(ReplicaExtents e))) {
-            return completed(((Result.Failed<ReplicaExtents>) result).as());
-          }
+    return then(
+        answer,
+        e -> {
           if (!e.checked()) {
-            return completed(
-                Result.failed(Errno.EOPNOTSUPP, "OSD " + osd + " runs an earlier version"));
+            return failed(Errno.EOPNOTSUPP, "OSD " + osd + " runs an earlier version");
           }
           CheckedContent all =
               soFar.and(new CheckedContent(e.bytes(), e.mended(), e.damaged(), e.notCompared()));

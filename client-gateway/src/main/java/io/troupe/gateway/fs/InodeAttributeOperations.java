@@ -1,5 +1,7 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.map;
+
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
@@ -66,18 +68,15 @@ record InodeAttributeOperations(
       known.onModeSet();
     }
     long writes = known.writesDone();
-    return changes
-        .setAttributes(inode, change, memo)
-        .thenApply(
-            result ->
-                result.map(
-                    a -> {
-                      if (change.mtime().isPresent()) {
-                        known.onTimesSet(a, writes);
-                        writeBack.rolledBack(open);
-                      }
-                      return known.overlay(a);
-                    }));
+    return map(
+        changes.setAttributes(inode, change, memo),
+        a -> {
+          if (change.mtime().isPresent()) {
+            known.onTimesSet(a, writes);
+            writeBack.rolledBack(open);
+          }
+          return known.overlay(a);
+        });
   }
 
   CompletionStage<Result<Attributes>> clearPrivileges(long inode) {

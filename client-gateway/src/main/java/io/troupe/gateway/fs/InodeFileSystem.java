@@ -1,5 +1,8 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.failed;
+
 import io.troupe.actors.access.AccessBits;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -19,7 +22,6 @@ import java.lang.foreign.MemorySegment;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -57,7 +59,7 @@ public interface InodeFileSystem {
    * @param rights a mask of {@link AccessBits}
    */
   default CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
-    return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    return done();
   }
 
   /** Whether this client's key is restricted, so that the cluster checks its permissions. */
@@ -234,7 +236,7 @@ public interface InodeFileSystem {
    */
   default CompletionStage<Result<Long>> copy(
       long from, long fromOffset, long to, long toOffset, long length) {
-    return CompletableFuture.completedFuture(Result.failed(Errno.EOPNOTSUPP));
+    return failed(Errno.EOPNOTSUPP);
   }
 
   /**
@@ -268,7 +270,6 @@ public interface InodeFileSystem {
    * timeout does not limit the total duration.
    */
   default CompletionStage<Result<CheckedContent>> check(long inode) {
-    return CompletableFuture.completedFuture(
-        Result.failed(Errno.EOPNOTSUPP, "this file system has no replicas to verify"));
+    return failed(Errno.EOPNOTSUPP, "this file system has no replicas to verify");
   }
 }

@@ -1,5 +1,8 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ReplicaLocation;
@@ -28,12 +31,7 @@ record InodeInfoFormatter(ClusterPort cluster, Mrc mrc, VolumeId volume) {
   CompletionStage<Result<String>> describe(long inode) {
     CompletionStage<Result<FileDescription>> s =
         mrc.read(PartitionId.ofInode(volume, inode), r -> new VolumeCommand.Describe(inode, r));
-    return s.thenCompose(
-        result ->
-            switch (result) {
-              case Result.Failed<FileDescription> f -> CompletableFuture.completedFuture(f.as());
-              case Result.Ok<FileDescription>(FileDescription d) -> text(d);
-            });
+    return then(s, this::text);
   }
 
   private CompletionStage<Result<String>> text(FileDescription d) {
@@ -46,7 +44,7 @@ record InodeInfoFormatter(ClusterPort cluster, Mrc mrc, VolumeId volume) {
       line(out, "replicas", d.newFileReplicas() + ", of files that are made here");
     }
     if (d.xlocs().isEmpty()) {
-      return CompletableFuture.completedFuture(Result.ok(out.toString()));
+      return ok(out.toString());
     }
     XLocSet xlocs = d.xlocs().get();
     line(out, "epoch", a.truncateEpoch() + (d.truncatePending() ? " (truncate pending)" : ""));

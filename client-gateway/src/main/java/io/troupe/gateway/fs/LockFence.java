@@ -1,6 +1,9 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.access.AsyncResults;
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -130,7 +133,7 @@ final class LockFence {
   <T> CompletionStage<Result<T>> withLease(long inode, Supplier<CompletionStage<Result<T>>> call) {
     return leases.remainingNanos(inode) > 0
         ? unlessLost(inode, call)
-        : AsyncResults.then(awaitLease(inode), done -> unlessLost(inode, call));
+        : then(awaitLease(inode), done -> unlessLost(inode, call));
   }
 
   private <T> CompletionStage<Result<T>> unlessLost(
@@ -150,14 +153,13 @@ final class LockFence {
     return mrc.whileUnanswered(
         () ->
             leases.remainingNanos(inode) > 0
-                ? AsyncResults.ok(Done.DONE)
-                : AsyncResults.then(
+                ? done()
+                : then(
                     leases.renew(PartitionId.ofInode(volume, inode)),
                     renewed ->
                         leases.remainingNanos(inode) > 0
-                            ? AsyncResults.ok(Done.DONE)
-                            : AsyncResults.failed(
-                                Errno.EAGAIN, "the session was renewed too late")));
+                            ? done()
+                            : failed(Errno.EAGAIN, "the session was renewed too late")));
   }
 
   /**
@@ -179,7 +181,7 @@ final class LockFence {
           return CompletableFuture.completedFuture(failure(inode));
         }
         return limit <= 0
-            ? AsyncResults.failed(Errno.EBUSY, "no MRC has confirmed the locks on inode " + inode)
+            ? failed(Errno.EBUSY, "no MRC has confirmed the locks on inode " + inode)
             : below.transfer(
                 osd,
                 request,

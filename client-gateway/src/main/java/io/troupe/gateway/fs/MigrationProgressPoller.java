@@ -1,5 +1,7 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.done;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -40,7 +42,7 @@ final class MigrationProgressPoller {
                     progress.accept(status);
                     long next = Math.min(2 * pauseMillis, MAX_INTERVAL_MILLIS);
                     yield status.isDone()
-                        ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
+                        ? done()
                         : new CompletableFuture<Done>()
                             .completeOnTimeout(Done.DONE, pauseMillis, TimeUnit.MILLISECONDS)
                             .thenCompose(waited -> poll(ask, progress, next));

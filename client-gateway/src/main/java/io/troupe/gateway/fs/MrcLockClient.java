@@ -1,5 +1,11 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -47,13 +53,9 @@ record MrcLockClient(
 
   @Override
   public CompletionStage<Result<Boolean>> claim(long inode, long number) {
-    return fence
-        .withLease(inode, () -> opener.claimLocks(inode, number))
-        .thenCompose(
-            claimed ->
-                claimed.equals(Result.ok(true))
-                    ? refreshAttributes.apply(inode).thenApply(r -> r.map(a -> true))
-                    : CompletableFuture.completedFuture(claimed));
+    var claimed = fence.withLease(inode, () -> opener.claimLocks(inode, number));
+    return then(
+        claimed, isNew -> isNew ? map(refreshAttributes.apply(inode), a -> true) : ok(false));
   }
 
   @Override
@@ -84,9 +86,7 @@ record MrcLockClient(
   @Override
   public CompletionStage<Result<Done>> publish(long inode) {
     OpenInode open = files.ofInode(inode);
-    return open == null
-        ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
-        : flusher.publish(open);
+    return open == null ? done() : flusher.publish(open);
   }
 
   /**
@@ -98,8 +98,7 @@ record MrcLockClient(
     long epoch = opener.openTracker().leases().epoch(partition(inode));
     Optional<Incarnation> incarnation = opener.openTracker().incarnation(partition(inode));
     if (incarnation.isEmpty() || opener.openTracker().hasStrayClose(partition(inode), inode)) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EAGAIN, "the opens are being reported again"));
+      return failed(Errno.EAGAIN, "the opens are being reported again");
     }
     CompletionStage<Result<LocksTold>> reply =
         cluster.askVolume(

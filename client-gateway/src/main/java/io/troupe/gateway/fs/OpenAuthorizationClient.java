@@ -1,5 +1,7 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.done;
+
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -10,7 +12,6 @@ import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import java.util.OptionalInt;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -19,8 +20,7 @@ import java.util.concurrent.CompletionStage;
  */
 record OpenAuthorizationClient(
     VolumeId volume, ClusterPort cluster, Mrc mrc, HeldCapabilities capabilities) {
-  private static final CompletionStage<Result<Done>> ALLOWED =
-      CompletableFuture.completedFuture(Result.ok(Done.DONE));
+  private static final CompletionStage<Result<Done>> ALLOWED = done();
 
   CompletionStage<Result<Done>> open(long inode, int uid, int rights) {
     if (!mrc.isWatched(volume)) {

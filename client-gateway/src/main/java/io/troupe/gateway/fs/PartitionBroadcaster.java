@@ -1,12 +1,13 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.gateway.ports.ClusterPort;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -25,8 +26,7 @@ record PartitionBroadcaster(VolumeId volume, ClusterPort cluster) {
   /** Asks all partitions in parallel. The first failure is the result. */
   <T> CompletionStage<Result<List<T>>> askAll(
       Function<PartitionId, CompletionStage<Result<T>>> ask) {
-    CompletionStage<Result<List<T>>> all =
-        CompletableFuture.completedFuture(Result.ok(List.<T>of()));
+    CompletionStage<Result<List<T>>> all = ok(List.<T>of());
     for (CompletionStage<Result<T>> answer : all().stream().map(ask).toList()) {
       all = all.thenCombine(answer, PartitionBroadcaster::append);
     }

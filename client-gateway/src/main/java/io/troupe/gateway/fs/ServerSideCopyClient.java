@@ -1,5 +1,8 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.allOf;
+import static io.troupe.actors.access.AsyncResults.failed;
+
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -24,7 +27,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Asks the node of a destination OSD to copy a range. There is one attempt. After any failure the
- * caller copies the data itself, but only once that node can no longer write.
+ * result is EOPNOTSUPP, and the caller copies the data itself, but only once that node can no
+ * longer write.
  */
 record ServerSideCopyClient(
     ClusterPort cluster,
@@ -55,10 +59,10 @@ record ServerSideCopyClient(
         || mrc.isRelaxed() // a relaxed mount would not notice its own change
         || cluster.isLimited() // the node would use its own permissions
         || cluster.view().protocol() < Protocol.DELEGATIONS) {
-      return CompletableFuture.completedFuture(fallBackToCaller());
+      return failed(Errno.EOPNOTSUPP);
     }
     // Flush first, so that no write replay can overwrite the copy.
-    return FileFlusher.allOf(
+    return allOf(
             List.of(flusher.flush(from, FlushLevel.CLOSE), flusher.flush(to, FlushLevel.CLOSE)))
         .thenCompose(
             flushed ->
@@ -67,12 +71,8 @@ record ServerSideCopyClient(
                         .behindDeferred(
                             to.file().partition(),
                             () -> requestCopy(from, fromOffset, to, toOffset, length))
-                    : CompletableFuture.completedFuture(fallBackToCaller()))
+                    : failed(Errno.EOPNOTSUPP))
         .thenCompose(copied -> attributes.get(to.file().inode()).thenApply(seen -> copied));
-  }
-
-  private static Result<Long> fallBackToCaller() {
-    return Result.failed(Errno.EOPNOTSUPP);
   }
 
   private CompletionStage<Result<Long>> requestCopy(
@@ -98,7 +98,7 @@ record ServerSideCopyClient(
           timer.after(
               Duration.ofNanos(
                   f.errno() == Errno.ETIMEDOUT ? Math.max(0, endNanos - timer.nanos()) : 0),
-              () -> fallback.complete(fallBackToCaller()));
+              () -> fallback.complete(Result.failed(Errno.EOPNOTSUPP)));
           return fallback;
         });
   }

@@ -1,5 +1,7 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.failed;
+
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
@@ -7,7 +9,6 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.ports.ClusterPort;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Enables and disables the optional features of a volume. */
@@ -24,8 +25,7 @@ public final class VolumeFeatureSwitch {
 
   /** Returns the error for a request that older nodes would not answer. */
   static <T> CompletionStage<Result<T>> unsupportedByCluster() {
-    return CompletableFuture.completedFuture(
-        Result.failed(
-            Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe"));
+    return failed(
+        Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe");
   }
 }

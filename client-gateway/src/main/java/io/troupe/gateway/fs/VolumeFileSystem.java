@@ -1,5 +1,11 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.allOf;
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.access.Grant;
 import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.delegation.Recall;
@@ -71,7 +77,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -463,7 +468,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return gateway.call(
         () -> {
           String name = sessionLeaseRenewer.name();
-          return FileFlusher.allOf(
+          return allOf(
               sessionLeaseRenewer.end().stream()
                   .map(
                       p ->
@@ -501,8 +506,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
           files.handles().forEach(this::release);
           locks.end();
           var unused =
-              FileFlusher.allOf(
-                      files.all().stream().map(open -> open.drain(WriteDrainReason.SYNC)).toList())
+              allOf(files.all().stream().map(open -> open.drain(WriteDrainReason.SYNC)).toList())
                   .thenCompose(sent -> holder.handOver(holder.behind()))
                   .thenCompose(flushed -> holder.end());
         });
@@ -574,7 +578,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return gateway.call(
         () ->
             holder.misses(inode, name, isAcl(name))
-                ? CompletableFuture.completedFuture(Result.failed(Errno.ENODATA))
+                ? failed(Errno.ENODATA)
                 : reads.readInode(inode, r -> new VolumeCommand.GetXattr(inode, name, r)));
   }
 
@@ -591,10 +595,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return gateway.call(
         () -> {
           if (isAcl(name) && cluster.view().protocol() < Protocol.ACLS) {
-            return CompletableFuture.completedFuture(
-                Result.failed(
-                    Errno.EOPNOTSUPP,
-                    "access control lists need a cluster whose nodes all run this version"));
+            return failed(
+                Errno.EOPNOTSUPP,
+                "access control lists need a cluster whose nodes all run this version");
           }
           return once(inode, r -> new VolumeCommand.SetXattr(inode, name, value, mode, r));
         });
@@ -669,13 +672,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         () -> {
           Optional<VolumeRecord> known = cluster.view().volume(volume);
           if (copies == 1 || known.isEmpty()) {
-            return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+            return done();
           }
           if (cluster.view().protocol() < Protocol.MOVES) {
-            return CompletableFuture.completedFuture(
-                Result.failed(
-                    Errno.EOPNOTSUPP,
-                    "some of the registered nodes run an earlier version of Troupe"));
+            return failed(
+                Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe");
           }
           int width = known.get().policy().striping().width();
           return cluster.askDirectory(r -> new DirectoryCommand.MakeSets(copies, width, r));
@@ -708,9 +709,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    */
   public CompletionStage<Result<Attributes>> setNewFileReplicas(long directory, int copies) {
     return cluster.view().protocol() < Protocol.DIRECTORY_REPLICAS
-        ? CompletableFuture.completedFuture(
-            Result.failed(
-                Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe"))
+        ? failed(Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe")
         : setAttributes(directory, AttributeChange.NONE.withNewFileReplicas(copies));
   }
 
@@ -722,10 +721,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return gateway.call(
         () ->
             name.equals(Name.NONE) && cluster.view().protocol() < Protocol.UNNAMED_FILES
-                ? CompletableFuture.completedFuture(
-                    Result.failed(
-                        Errno.EOPNOTSUPP,
-                        "files without a name need a cluster whose nodes all run this version"))
+                ? failed(
+                    Errno.EOPNOTSUPP,
+                    "files without a name need a cluster whose nodes all run this version")
                 : opened(
                     opener.create(
                         parent, name, mode, caller, exclusive, truncate, gateway.memo())));
@@ -744,7 +742,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   private static CompletionStage<Result<OpenedFile>> opened(
       CompletionStage<Result<FileOpener.Opened>> s) {
-    return s.thenApply(r -> r.map(o -> new OpenedFile(o.handle(), o.attributes())));
+    return map(s, o -> new OpenedFile(o.handle(), o.attributes()));
   }
 
   @Override
@@ -887,7 +885,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
           // An OSD's copy has no deadline within the lease, so the caller copies a locked file
           // itself.
           return fence.applies(from) || fence.applies(to)
-              ? CompletableFuture.completedFuture(Result.failed(Errno.EOPNOTSUPP))
+              ? failed(Errno.EOPNOTSUPP)
               : copies.copy(from, fromOffset, to, toOffset, length);
         });
   }
@@ -905,8 +903,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
           FileId id = new FileId(volume, file.inode());
           OpenInode open = files.ofInode(file.inode());
           return open != null && open.content().hasBufferedWrites()
-              ? CompletableFuture.completedFuture(
-                  Result.failed(Errno.EAGAIN, "the OSDs do not have all writes yet"))
+              ? failed(Errno.EAGAIN, "the OSDs do not have all writes yet")
               : space.allocatedBytes(id, file);
         });
   }
@@ -938,13 +935,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return gateway.call(
         () -> {
           PartitionId partition = PartitionId.ofInode(volume, inode);
-          return metadataWriteBack
-              .flushAndSync(partition.number())
-              .thenCompose(
-                  result ->
-                      result.equals(Result.ok(false))
-                          ? mrc.sync(partition)
-                          : CompletableFuture.completedFuture(result.map(isSynced -> Done.DONE)))
+          var flushed = metadataWriteBack.flushAndSync(partition.number());
+          return then(flushed, isSynced -> isSynced ? done() : mrc.sync(partition))
               .thenApply(
                   r ->
                       flush.takeLoss(new FileId(volume, inode))

@@ -1,5 +1,7 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.access.AsyncResults.map;
+
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -105,23 +107,19 @@ final class VolumeUsageCollector {
         partitionBroadcaster
             .askAll(this::usageOf)
             .thenCombine(refreshView(), (usages, refreshed) -> usages);
-    return s.thenApply(
-        result ->
-            result.map(
-                usages -> {
-                  long total = 0;
-                  long free = 0;
-                  for (var osd : cluster.view().online(Role.OSD)) {
-                    total += osd.record().capacityBytes();
-                    free += osd.record().freeBytes();
-                  }
-                  int copies =
-                      cluster.view().volume(volume).map(v -> v.policy().replicas()).orElse(1);
-                  return new VolumeStatistics(
-                      total / copies,
-                      free / copies,
-                      usages.stream().mapToLong(VolumeUsage::inodes).sum());
-                }));
+    return map(
+        s,
+        usages -> {
+          long total = 0;
+          long free = 0;
+          for (var osd : cluster.view().online(Role.OSD)) {
+            total += osd.record().capacityBytes();
+            free += osd.record().freeBytes();
+          }
+          int copies = cluster.view().volume(volume).map(v -> v.policy().replicas()).orElse(1);
+          return new VolumeStatistics(
+              total / copies, free / copies, usages.stream().mapToLong(VolumeUsage::inodes).sum());
+        });
   }
 
   /** The cached view may be older than the caller's last write. */

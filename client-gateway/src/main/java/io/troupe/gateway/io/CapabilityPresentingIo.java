@@ -1,5 +1,7 @@
 package io.troupe.gateway.io;
 
+import static io.troupe.actors.access.AsyncResults.failed;
+
 import io.troupe.actors.access.AccessBits;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -103,9 +105,9 @@ public record CapabilityPresentingIo(
                 if (isRefusal(shown) || unchecked.isPresent()) {
                   io.capabilities.invalidate(cachedCapability);
                 }
-                return unchecked
-                    .map(why -> failed(Errno.ETIMEDOUT, why))
-                    .orElse(CompletableFuture.completedFuture(shown));
+                return unchecked.isPresent()
+                    ? failed(Errno.ETIMEDOUT, unchecked.get())
+                    : CompletableFuture.completedFuture(shown);
               });
     }
 
@@ -130,10 +132,6 @@ public record CapabilityPresentingIo(
 
     private static boolean isRefusal(Result<TransferResult> result) {
       return result instanceof Result.Failed<TransferResult> f && f.errno() == Errno.EACCES;
-    }
-
-    private static CompletionStage<Result<TransferResult>> failed(Errno errno, String detail) {
-      return CompletableFuture.completedFuture(Result.failed(errno, detail));
     }
   }
 }

@@ -1,5 +1,8 @@
 package io.troupe.gateway.io;
 
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.access.AccessBits;
 import io.troupe.actors.access.Capability;
 import io.troupe.actors.errors.Done;
@@ -52,27 +55,21 @@ public final class HeldCapabilities {
 
   /** Asks the gate to authorize an open, without retries, and caches the returned capability. */
   public CompletionStage<Result<Done>> open(FileId file, OptionalInt uid, int rights) {
-    return ask(file, uid, rights).thenApply(result -> result.map(found -> Done.DONE));
+    return map(ask(file, uid, rights), found -> Done.DONE);
   }
 
   private CompletionStage<Result<Optional<CachedCapability>>> ask(
       FileId file, OptionalInt uid, int rights) {
     long now = timer.nanos();
-    return cluster
-        .askGate(file, uid, rights)
-        .thenApply(
-            result ->
-                result.map(
-                    signed ->
-                        Capability.read(signed)
-                            .map(
-                                capability ->
-                                    put(
-                                        new CachedCapability(
-                                            signed,
-                                            capability,
-                                            now,
-                                            ConcurrentHashMap.newKeySet())))));
+    return map(
+        cluster.askGate(file, uid, rights),
+        signed ->
+            Capability.read(signed)
+                .map(
+                    capability ->
+                        put(
+                            new CachedCapability(
+                                signed, capability, now, ConcurrentHashMap.newKeySet()))));
   }
 
   private synchronized CachedCapability put(CachedCapability fresh) {
@@ -117,7 +114,7 @@ public final class HeldCapabilities {
     if (now - known.get().requestedNanos() > RENEW_NANOS) {
       var unused = renew(key);
     }
-    return CompletableFuture.completedFuture(Result.ok(known.get()));
+    return ok(known.get());
   }
 
   private CompletionStage<Result<CachedCapability>> renew(CacheKey key) {

@@ -1,5 +1,9 @@
 package io.troupe.gateway.io;
 
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
@@ -139,11 +143,7 @@ public final class StripedIo {
     CompletionStage<Result<Long>> first = append.apply(ranges.getFirst());
     return ranges.size() == 1
         ? first
-        : first.thenCompose(
-            begun ->
-                begun instanceof Result.Ok<Long>(Long position) && position == offset
-                    ? appendRemaining(offset, ranges, append)
-                    : CompletableFuture.completedFuture(begun));
+        : then(first, at -> at == offset ? appendRemaining(offset, ranges, append) : ok(at));
   }
 
   /**
@@ -153,7 +153,7 @@ public final class StripedIo {
       long offset,
       List<ObjectRange> ranges,
       Function<ObjectRange, CompletionStage<Result<Long>>> append) {
-    CompletionStage<Result<Long>> all = CompletableFuture.completedFuture(Result.ok(offset));
+    CompletionStage<Result<Long>> all = ok(offset);
     for (ObjectRange r : ranges.subList(1, ranges.size())) {
       all =
           all.thenCombine(
@@ -173,8 +173,8 @@ public final class StripedIo {
       MemorySegment memory,
       int objectSizeBytes,
       PartObserver observer) {
-    return send(osd, request, memory, observer)
-        .thenApply(result -> result.map(t -> ObjectPosition.offset(t.end(), objectSizeBytes)));
+    return map(
+        send(osd, request, memory, observer), t -> ObjectPosition.offset(t.end(), objectSizeBytes));
   }
 
   /**
@@ -224,7 +224,6 @@ public final class StripedIo {
             range.length(),
             truncateEpoch,
             xlocs.version());
-    return send(osd, request, memory, observer)
-        .thenApply(result -> result.map(TransferResult::bytes));
+    return map(send(osd, request, memory, observer), TransferResult::bytes);
   }
 }

@@ -1,5 +1,10 @@
 package io.troupe.gateway.locks;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -350,10 +355,7 @@ public final class ClientLocks {
       return;
     }
     SharedFileLockState.Update update = next.get();
-    CompletionStage<Result<Done>> seen =
-        update.frees()
-            ? port.publish(inode)
-            : CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    CompletionStage<Result<Done>> seen = update.frees() ? port.publish(inode) : done();
     var unused =
         seen.thenCompose(
                 published ->
@@ -371,9 +373,8 @@ public final class ClientLocks {
     long number;
     synchronized (this) {
       if (shared.get(inode) != file || !file.isCurrent(update)) {
-        return CompletableFuture.completedFuture(
-            Result.failed(
-                Errno.EBADF, "inode " + inode + " was closed, or its lock update was superseded"));
+        return failed(
+            Errno.EBADF, "inode " + inode + " was closed, or its lock update was superseded");
       }
       // Keep the claim until now, so that a restarted MRC reserves the file until the first update.
       port.share(inode);
@@ -540,7 +541,7 @@ public final class ClientLocks {
   private CompletionStage<Result<Done>> release(
       long inode, Runnable unlockLocal, SharedUnlock unlockShared) {
     if (!used) {
-      return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+      return done();
     }
     CompletableFuture<Result<Boolean>> done = new CompletableFuture<>();
     underMonitor(
@@ -556,7 +557,7 @@ public final class ClientLocks {
           }
         });
     pump(inode);
-    return port.mailbox().pipeOut(done.thenApply(r -> r.map(x -> Done.DONE)));
+    return port.mailbox().pipeOut(map(done, x -> Done.DONE));
   }
 
   /** The placeholder for an unlock request. */
@@ -610,8 +611,7 @@ public final class ClientLocks {
               }
               synchronized (this) {
                 if (!shared.containsKey(inode)) {
-                  return CompletableFuture.completedFuture(
-                      Result.ok(localLocks.conflict(inode, wanted)));
+                  return ok(localLocks.conflict(inode, wanted));
                 }
               }
               return find(inode, wanted);
@@ -619,8 +619,7 @@ public final class ClientLocks {
   }
 
   private CompletionStage<Result<Optional<Lock>>> find(long inode, Lock wanted) {
-    return port.findConflicts(inode, wanted)
-        .thenApply(r -> r.map(found -> found.stream().findFirst()));
+    return map(port.findConflicts(inode, wanted), found -> found.stream().findFirst());
   }
 
   /** Drops all locks and fails all waiting requests. */

@@ -1,5 +1,9 @@
 package io.troupe.gateway.locks;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -8,7 +12,6 @@ import io.troupe.actors.locks.LockWish;
 import io.troupe.actors.locks.LocksTold;
 import io.troupe.gateway.actor.GatewayMailbox;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The lock manager's interface to the MRC and to the rest of the client. */
@@ -18,7 +21,7 @@ public interface FileLockBackend {
       new FileLockBackend() {
         @Override
         public CompletionStage<Result<Boolean>> claim(long inode, long number) {
-          return CompletableFuture.completedFuture(Result.ok(false));
+          return ok(false);
         }
 
         @Override
@@ -36,18 +39,18 @@ public interface FileLockBackend {
 
         @Override
         public CompletionStage<Result<Done>> publish(long inode) {
-          return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+          return done();
         }
 
         @Override
         public CompletionStage<Result<LocksTold>> update(
             long inode, long number, List<Lock> held, List<LockWish> requests) {
-          return CompletableFuture.completedFuture(Result.failed(Errno.ENOLCK));
+          return failed(Errno.ENOLCK);
         }
 
         @Override
         public CompletionStage<Result<List<Lock>>> findConflicts(long inode, Lock wanted) {
-          return CompletableFuture.completedFuture(Result.ok(List.of()));
+          return ok(List.of());
         }
       };
 

@@ -1,5 +1,10 @@
 package io.troupe.gateway.ports;
 
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.recover;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -215,15 +220,7 @@ public final class Mrc {
             ? new WriteBackDependency.OnVolume()
             : dependency;
     List<Integer> first = by.isPresent() ? on.partitions(by.get(), partition) : List.of();
-    return first.isEmpty()
-        ? ask.get()
-        : by.orElseThrow()
-            .handOver(first)
-            .thenCompose(
-                over ->
-                    over instanceof Result.Failed<Done> f
-                        ? CompletableFuture.completedFuture(f.as())
-                        : ask.get());
+    return first.isEmpty() ? ask.get() : then(by.orElseThrow().handOver(first), over -> ask.get());
   }
 
   private boolean hasQuotas(PartitionId partition) {
@@ -232,9 +229,7 @@ public final class Mrc {
 
   /** Returns the serving incarnation of a Volume. Makes one attempt, because callers retry. */
   public CompletionStage<Result<Incarnation>> incarnation(PartitionId partition) {
-    return incarnations
-        .query(cluster, partition)
-        .thenApply(r -> r.map(MrcIncarnationCache.Reply::reported));
+    return map(incarnations.query(cluster, partition), MrcIncarnationCache.Reply::reported);
   }
 
   /** Reads from the namespace at the client's consistency level. */
@@ -360,9 +355,7 @@ public final class Mrc {
             () ->
                 mayBegin.getAsBoolean()
                     ? cluster.askVolume(partition, command)
-                    : CompletableFuture.completedFuture(
-                        Result.failed(
-                            Errno.EAGAIN, "the MRC has not answered an earlier request"))));
+                    : failed(Errno.EAGAIN, "the MRC has not answered an earlier request")));
   }
 
   private static <T> CompletionStage<Result<T>> logIfEio(
@@ -477,8 +470,7 @@ public final class Mrc {
             .map(n -> new OperationId(new UUID(n.a(), n.b()), (int) n.c(), n.d()));
     Optional<OperationId> taken = before.or(changes::allocate);
     if (taken.isEmpty()) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EIO, "this client has " + OperationId.PLACES + " changes in flight"));
+      return failed(Errno.EIO, "this client has " + OperationId.PLACES + " changes in flight");
     }
     OperationId id = taken.get();
     memo.note(
@@ -514,13 +506,7 @@ public final class Mrc {
                   asked.get() ? Optional.empty() : incarnations.last(partition);
               return known.isPresent()
                   ? attempt.apply(known.get())
-                  : incarnations
-                      .query(cluster, partition)
-                      .thenCompose(
-                          r ->
-                              r instanceof Result.Failed<MrcIncarnationCache.Reply> f
-                                  ? CompletableFuture.completedFuture(f.as())
-                                  : attempt.apply(r.orThrow().entry()));
+                  : then(incarnations.query(cluster, partition), r -> attempt.apply(r.entry()));
             })
         .whenComplete(
             (result, failure) -> {
@@ -593,23 +579,19 @@ public final class Mrc {
       Duration maxWait) {
     Duration limit = retry.limit();
     AtomicBoolean mrcIsAlive = new AtomicBoolean();
+    Function<Result.Failed<T>, CompletionStage<Result<T>>> probeMrc =
+        unanswered ->
+            incarnations
+                .query(cluster, file.partition())
+                .thenApply(
+                    reply -> {
+                      mrcIsAlive.set(reply instanceof Result.Ok<?>);
+                      return unanswered;
+                    });
     return new Retry(
             retry.timer(), limit, maxWait.compareTo(limit) < 0 ? limit : maxWait, retry.isHard())
         .whileUnanswered(
             () -> mrcIsAlive.get() && osdsAreAlive.getAsBoolean(),
-            () ->
-                cluster
-                    .askFile(file, command)
-                    .thenCompose(
-                        result ->
-                            result instanceof Result.Failed<T> f && f.errno() == Errno.EAGAIN
-                                ? incarnations
-                                    .query(cluster, file.partition())
-                                    .thenApply(
-                                        mrc -> {
-                                          mrcIsAlive.set(mrc instanceof Result.Ok<?>);
-                                          return result;
-                                        })
-                                : CompletableFuture.completedFuture(result)));
+            () -> recover(cluster.askFile(file, command), Errno.EAGAIN, probeMrc));
   }
 }

@@ -1,5 +1,7 @@
 package io.troupe.gateway.ports;
 
+import static io.troupe.actors.access.AsyncResults.map;
+
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.stream.RemoteClockBound;
@@ -80,8 +82,7 @@ final class MrcIncarnationCache {
     long sentNanos = timer.nanos();
     CompletionStage<Result<Incarnation>> answer =
         cluster.askVolume(partition, VolumeCommand.GetIncarnation::new);
-    return answer.thenApply(
-        result -> result.map(reported -> onReply(partition, reported, sentNanos)));
+    return map(answer, reported -> onReply(partition, reported, sentNanos));
   }
 
   private Reply onReply(PartitionId partition, Incarnation reported, long sentNanos) {

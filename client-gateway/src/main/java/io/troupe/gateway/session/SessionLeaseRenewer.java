@@ -1,6 +1,9 @@
 package io.troupe.gateway.session;
 
-import io.troupe.actors.access.AsyncResults;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -284,11 +287,11 @@ public final class SessionLeaseRenewer {
     if (hasReported) {
       p.isAdopting = false;
     }
-    return AsyncResults.then(
+    return then(
         send(p, List.of(), hasReported ? p.epoch : 0),
         reply -> {
           if (reply.lease().epoch() == p.epoch) {
-            return AsyncResults.ok(reply);
+            return ok(reply);
           }
           List<Long> locked = state.get().suspendLocks(p.id);
           return verify(p, reply, p.isAdopting ? List.of() : locked);
@@ -298,14 +301,14 @@ public final class SessionLeaseRenewer {
   private CompletionStage<Result<Reply>> verify(Partition p, Reply first, List<Long> files) {
     if (files.isEmpty()) {
       enterEpoch(p, first.lease());
-      return AsyncResults.ok(first);
+      return ok(first);
     }
     int count = Math.min(files.size(), VolumeCommand.MAX_REOPENED);
-    return AsyncResults.then(
+    return then(
         send(p, files.subList(0, count), 0),
         reply -> {
           if (reply.lease().epoch() != first.lease().epoch()) {
-            return AsyncResults.failed(Errno.EAGAIN, "the session has changed meanwhile");
+            return failed(Errno.EAGAIN, "the session has changed meanwhile");
           }
           reply.lease().lost().forEach(state.get()::revoked);
           return verify(p, first, files.subList(count, files.size()));
@@ -323,7 +326,7 @@ public final class SessionLeaseRenewer {
 
   private CompletionStage<Result<Reply>> send(Partition p, List<Long> verify, long reported) {
     if (hasEnded) {
-      return AsyncResults.failed(Errno.EIO, "volume " + volume + " was closed");
+      return failed(Errno.EIO, "volume " + volume + " was closed");
     }
     long nanos = timer.nanos();
     Instant sent = clock.instant();
@@ -334,11 +337,11 @@ public final class SessionLeaseRenewer {
             r ->
                 new VolumeCommand.RenewSession(
                     uuid, state.get().actor(), host, verify, reported, r));
-    return AsyncResults.then(
+    return then(
         asked,
         lease -> {
           mrcSyncedClock.onReply(sent, FileTime.of(lease.incarnation().toldAt()));
-          return AsyncResults.ok(new Reply(lease, nanos, sent.toEpochMilli()));
+          return ok(new Reply(lease, nanos, sent.toEpochMilli()));
         });
   }
 }

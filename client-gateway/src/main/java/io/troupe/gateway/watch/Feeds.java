@@ -1,5 +1,7 @@
 package io.troupe.gateway.watch;
 
+import static io.troupe.actors.access.AsyncResults.recover;
+
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -11,7 +13,6 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Fetches the change feeds of a volume's partitions from the MRCs. */
@@ -43,11 +44,8 @@ public record Feeds(VolumeId volume, ClusterPort cluster, Mrc mrc) implements So
     CompletionStage<Result<Notices>> first =
         cluster.askVolume(id, r -> new VolumeCommand.Watch(from, waits, r));
     // The attempt timeout may be shorter than the Volume's long poll, so retry without waiting.
-    return first.thenCompose(
-        answer ->
-            answer instanceof Result.Failed<Notices> f && f.errno() == Errno.EAGAIN
-                ? mrc.ask(id, r -> new VolumeCommand.Watch(from, false, r))
-                : CompletableFuture.completedFuture(answer));
+    return recover(
+        first, Errno.EAGAIN, f -> mrc.ask(id, r -> new VolumeCommand.Watch(from, false, r)));
   }
 
   @Override
