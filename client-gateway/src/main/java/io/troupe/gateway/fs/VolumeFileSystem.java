@@ -1,14 +1,11 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.allOf;
 import static io.troupe.actors.access.AsyncResults.done;
 import static io.troupe.actors.access.AsyncResults.failed;
 import static io.troupe.actors.access.AsyncResults.map;
-import static io.troupe.actors.access.AsyncResults.then;
 
 import io.troupe.actors.access.Grant;
 import io.troupe.actors.audit.AuditPage;
-import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.VolumeRecord;
@@ -29,109 +26,51 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.actor.VolumeGatewayActor;
 import io.troupe.gateway.backlog.BacklogShelf;
-import io.troupe.gateway.backlog.CachingMetadataReader;
-import io.troupe.gateway.backlog.MetadataChangeRouter;
-import io.troupe.gateway.backlog.MetadataWriteBack;
-import io.troupe.gateway.backlog.RefusedChangeTracker;
-import io.troupe.gateway.content.DataWriteBack;
-import io.troupe.gateway.content.FileDelegationView;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.FileSpaceQueries;
 import io.troupe.gateway.content.FlushLevel;
 import io.troupe.gateway.content.FlushSafetyRules;
-import io.troupe.gateway.content.OpenFileIo;
 import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.QuotaVoucherClient;
-import io.troupe.gateway.content.WriteDrainReason;
-import io.troupe.gateway.content.WriteJournalRecovery;
 import io.troupe.gateway.content.WriteMemoryBudget;
-import io.troupe.gateway.content.WriteReplayer;
 import io.troupe.gateway.delegation.Delegations;
-import io.troupe.gateway.delegation.Holder;
-import io.troupe.gateway.io.BackgroundTaskGuard;
 import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
-import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.opens.FileOpener;
-import io.troupe.gateway.opens.OpenFileTable;
-import io.troupe.gateway.opens.SmallFilePrefetcher;
-import io.troupe.gateway.opens.SpeculativeFileOpener;
 import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.GatewayClusterPort;
 import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.ports.MrcSyncedClock;
-import io.troupe.gateway.session.SessionLeaseRenewer;
 import io.troupe.gateway.succession.Memo;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.gateway.watch.Feeds;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A volume of the cluster, as a file system of inodes. Every call is a message to the volume's
- * {@link VolumeGatewayActor}, which owns the components that this class connects. The owner closes
+ * {@link VolumeGatewayActor}, which owns the {@link VolumeComponents}. The owner closes
  * the file system after its last use.
  */
 public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(VolumeFileSystem.class);
+  
 
   /** More changes than an editor makes to save a file. */
   private static final int BURST_THRESHOLD = 8;
 
-  private final VolumeId volume;
-  private final ClusterPort cluster;
-  private final GatewayMailbox gateway;
-  private final Mrc mrc;
-  private final Timer timer;
-  private final MrcSyncedClock clock;
-  private final PartitionBroadcaster partitionBroadcaster;
-  private final VolumeUsageCollector volumeUsageCollector;
-  private final FileSpaceQueries space;
-  private final FileScrubClient fileScrubClient;
-  private final OpenFileTable files;
-  private final FileOpener opener;
-  private final SpeculativeFileOpener speculativeFileOpener;
-  private final SmallFilePrefetcher prefetch;
-  private final InodeAttributeOperations attributes;
-  private final FileHandleOperations calls;
-  private final DirectoryOperations names;
-  private final ClientLocks locks;
-  private final SessionLeaseRenewer sessionLeaseRenewer;
-  private final SessionOpensAndLocks sessionOpensAndLocks;
-  private final LockFence fence;
-  private final FileFlusher flush;
-  private final Holder holder;
-  private final DataCoherenceGuard coherence;
-  private final ServerSideCopyClient copies;
-  private final MetadataWriteBack metadataWriteBack;
-  private final RefusedChangeReporter refusals;
-  private final CachingMetadataReader reads;
-  private final MetadataChangeRouter changes;
-  private final QuotaVoucherClient quotaVoucherClient;
-  private final DataWriteBack writeBack;
-  private final WriteJournalRecovery recovery;
-  private volatile Optional<JournalStore> journals = Optional.empty();
-  private volatile Optional<BacklogShelf> backlogStore = Optional.empty();
-  private volatile boolean takesDelegations;
-  private volatile OpenAuthorizationClient openAuthorizationClient;
+private final VolumeId volume;
+private final ClusterPort cluster;
+private final GatewayMailbox gateway;
+private final VolumeComponents parts;
+private final VolumeLifecycle lifecycle;
 
   /**
    * Creates a file system without write replay.
@@ -202,147 +141,24 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         DelegationClientSetup.random());
   }
 
-  VolumeFileSystem(
-      VolumeId volume,
-      ClusterPort sharedCluster,
-      Mrc givenMrc,
-      StripedIo sharedIo,
-      Retry sharedRetry,
-      ActorRef<SessionEvent> session,
-      Clock clock,
-      FlushSafetyRules rules,
-      WriteMemoryBudget memory,
-      DelegationClientSetup setup) {
-    this.volume = volume;
-    Mrc plain =
-        givenMrc.mailbox().equals(GatewayMailbox.NONE)
-            ? givenMrc.in(VolumeGatewayActor.withoutActorSystem())
-            : givenMrc;
-    this.gateway = plain.mailbox();
-    this.cluster = new GatewayClusterPort(sharedCluster, gateway);
-    StripedIo unfenced = sharedIo.in(gateway);
-    Retry retry = sharedRetry.in(gateway);
-    this.timer = retry.timer();
-    this.files = new OpenFileTable((file, d) -> flusher().opened(file, d), gateway);
-    this.holder =
-        new Holder(
-            new Holder.Around(
-                setup.id(),
-                volume,
-                cluster,
-                retry.timer(),
-                clock,
-                this::session,
-                new ClientDirtyStateAdapter(files, this::flusher, this::backlogs)),
-            setup.rules());
-    this.mrc = plain.heldBy(holder);
-    this.clock = new MrcSyncedClock(clock);
-    this.metadataWriteBack =
-        new MetadataWriteBack(
-            new MetadataWriteBack.WriteBackContext(
-                volume, cluster, plain, holder, retry.timer(), this.clock, this::opener));
-    this.refusals = new RefusedChangeReporter(metadataWriteBack.refused(), files);
-    metadataWriteBack.refused().onRefusal(refusals::refused);
-    this.reads = new CachingMetadataReader(volume, mrc, holder);
-    this.changes = new MetadataChangeRouter(volume, mrc, Optional.of(metadataWriteBack));
-    this.partitionBroadcaster = new PartitionBroadcaster(volume, cluster);
-    this.volumeUsageCollector =
-        new VolumeUsageCollector(volume, cluster, partitionBroadcaster, mrc, retry.timer());
-    this.sessionLeaseRenewer =
-        new SessionLeaseRenewer(volume, cluster, timer, clock, this.clock, this::sessionState);
-    this.fence =
-        new LockFence(volume, sessionLeaseRenewer, mrc, files, inode -> locks().isLocked(inode));
-    StripedIo io = unfenced.withFilter(fence::wrap);
-    WriteReplayer writeReplayer = new WriteReplayer(io, memory, gateway);
-    this.flush =
-        new FileFlusher(cluster, mrc, retry, io::isAlive, rules, writeReplayer, changes.backlogs());
-    this.space = new FileSpaceQueries(cluster, mrc);
-    this.fileScrubClient = new FileScrubClient(cluster, mrc, volume, retry, io::isAlive);
-    this.quotaVoucherClient =
-        new QuotaVoucherClient(
-            () -> cluster.has(volume, VolumeFeature.QUOTAS),
-            mrc,
-            retry.timer(),
-            changes.backlogs());
-    this.openAuthorizationClient =
-        new OpenAuthorizationClient(
-            volume, cluster, mrc, new HeldCapabilities(sharedCluster, sharedRetry.timer()));
-    OpenFileIo content =
-        new OpenFileIo(mrc, io, retry, this.clock, writeReplayer, quotaVoucherClient);
-    FileDelegationView leases =
-        new FileDelegationAdapter(
-            holder,
-            metadataWriteBack,
-            () -> takesDelegations && cluster.view().protocol() >= Protocol.DELEGATIONS);
-    this.writeBack =
-        new DataWriteBack(content, memory, leases, space::hasAmpleSpace, setup.writeBackRules());
-    this.recovery = new WriteJournalRecovery(volume, writeBack);
-    this.opener =
-        new FileOpener(
-            volume,
-            cluster,
-            mrc,
-            this.clock,
-            retry.timer(),
-            content,
-            flush,
-            files,
-            session,
-            sessionLeaseRenewer,
-            changes.backlogs());
-    this.speculativeFileOpener =
-        new SpeculativeFileOpener(
-            opener,
-            files,
-            holder,
-            retry.timer(),
-            () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS && !cluster.isLimited());
-    this.prefetch =
-        new SmallFilePrefetcher(
-            volume, speculativeFileOpener, files, holder, unfenced, retry.timer(), gateway);
-    this.attributes =
-        new InodeAttributeOperations(reads, changes, files, content, flush, writeBack);
-    this.copies =
-        new ServerSideCopyClient(cluster, mrc, files, attributes, flush, retry.timer(), this.clock);
-    this.coherence = new DataCoherenceGuard(holder, files, attributes, flush, fence);
-    this.calls =
-        new FileHandleOperations(
-            files, content, writeBack, flush, space, memory, attributes::clearPrivileges);
-    this.names =
-        new DirectoryOperations(volume, cluster, mrc, reads, changes, files, opener, calls);
-    this.locks =
-        new ClientLocks(
-            new MrcLockClient(volume, cluster, mrc, opener, files, flush, fence, attributes::get),
-            retry.timer());
-    opener.openTracker().onMrcRestart(locks::tellAll);
-    this.sessionOpensAndLocks =
-        new SessionOpensAndLocks(
-            volume, opener.openTracker(), speculativeFileOpener, files, locks, fence);
-  }
+VolumeFileSystem(VolumeId volume, ClusterPort cluster, Mrc mrc, StripedIo io, Retry retry, ActorRef<SessionEvent> session, Clock clock, FlushSafetyRules rules, WriteMemoryBudget memory, DelegationClientSetup setup) {
+this.parts = new VolumeComponents(volume, cluster, mrc, io, retry, session, clock, rules, memory, setup);
+this.lifecycle = new VolumeLifecycle(parts);
+this.volume = volume; this.cluster = parts.cluster; this.gateway = parts.gateway; }
 
-  private SessionOpensAndLocks sessionState() {
-    return sessionOpensAndLocks;
-  }
 
-  private FileFlusher flusher() {
-    return flush;
-  }
 
-  private MetadataWriteBack backlogs() {
-    return metadataWriteBack;
-  }
 
-  private FileOpener opener() {
-    return opener;
-  }
 
-  private ActorRef<SessionEvent> session() {
-    return opener.openTracker().session();
-  }
+
+
+
+
+
 
   /** Allows a cache to {@linkplain Delegations#takeFor enable delegations}. */
   public void offerDelegations() {
-    takesDelegations = true;
+    parts.takesDelegations = true;
   }
 
   /**
@@ -351,9 +167,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * @param defers whether this mount also uses metadata write-back, if it has delegations
    */
   public void keepBacklogsIn(BacklogShelf store, boolean defers) {
-    backlogStore = Optional.of(store);
+    parts.backlogStore = Optional.of(store);
     if (defers) {
-      metadataWriteBack.enable(store, BURST_THRESHOLD);
+      parts.metadataWriteBack.enable(store, BURST_THRESHOLD);
     }
   }
 
@@ -364,43 +180,26 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * @param writesBack a write to an exclusive file returns when it is in the journal
    */
   public void keepWritesIn(JournalStore store, boolean writesBack) {
-    journals = Optional.of(store);
-    writeBack.useJournal(() -> store.create(holder.id()), writesBack);
+    parts.journals = Optional.of(store);
+    parts.writeBack.useJournal(() -> store.create(parts.holder.id()), writesBack);
   }
 
   @Override
   public Delegations delegations() {
-    return takesDelegations ? holder : Delegations.NONE;
+    return parts.takesDelegations ? parts.holder : Delegations.NONE;
   }
 
   @Override
   public Optional<Succession> succession() {
     return Optional.of(
-        new VolumeTakeover(
-            volume,
-            cluster,
-            mrc,
-            timer,
-            holder,
-            partitionBroadcaster,
-            files,
-            opener,
-            flush,
-            locks,
-            fence,
-            metadataWriteBack,
-            refusals,
-            backlogStore,
-            writeBack,
-            recovery,
-            journals));
+        parts.takeover());
   }
 
   /**
    * Stores the capabilities that opens return in the cache that the client's reads and writes use.
    */
   public void keepCapabilitiesIn(HeldCapabilities capabilities) {
-    openAuthorizationClient = new OpenAuthorizationClient(volume, cluster, mrc, capabilities);
+    parts.openAuthorizationClient = new OpenAuthorizationClient(volume, cluster, parts.mrc, capabilities);
   }
 
   @Override
@@ -410,7 +209,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
-    return gateway.call(() -> openAuthorizationClient.open(inode, uid, rights));
+    return gateway.call(() -> parts.openAuthorizationClient.open(inode, uid, rights));
   }
 
   @Override
@@ -434,19 +233,19 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** Returns the administration interface for subtrees and quotas. */
   public VolumeQuotas quotas() {
-    return new VolumeQuotas(volume, cluster, mrc, this);
+    return new VolumeQuotas(volume, cluster, parts.mrc, this);
   }
 
   /** Reads a page of a partition's audit log, starting at an entry number. */
   public CompletionStage<Result<AuditPage>> audit(int partition, long from) {
     return cluster.view().protocol() < Protocol.GRANTS
         ? VolumeFeatureSwitch.unsupportedByCluster()
-        : mrc.ask(new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
+        : parts.mrc.ask(new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
   }
 
   /** Returns access to the volume's change feeds. */
   public Feeds feeds() {
-    return new Feeds(volume, cluster, mrc);
+    return new Feeds(volume, cluster, parts.mrc);
   }
 
   public VolumeId volume() {
@@ -455,28 +254,18 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public Clock clock() {
-    return clock;
+    return parts.clock;
   }
 
   /** The client runs inside that node, so a restart of the node ends its session. */
   public void hostedBy(NodeProcess node) {
-    sessionLeaseRenewer.hostedBy(node);
+    parts.sessionLeaseRenewer.hostedBy(node);
   }
 
   /** Releases all opens and locks at the MRCs. Completes when they have answered, or failed to. */
   public CompletionStage<Result<Done>> endSession() {
     return gateway.call(
-        () -> {
-          String name = sessionLeaseRenewer.name();
-          return allOf(
-              sessionLeaseRenewer.end().stream()
-                  .map(
-                      p ->
-                          mrc.<Done>whileUnanswered(
-                              () ->
-                                  cluster.askVolume(p, r -> new VolumeCommand.EndSession(name, r))))
-                  .toList());
-        });
+        lifecycle::endSession);
   }
 
   /**
@@ -484,75 +273,54 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    */
   public void continueAs(ActorRef<SessionEvent> next) {
     gateway.run(
-        () -> {
-          partitionBroadcaster.all().forEach(sessionOpensAndLocks::mayHaveBeenClosed);
-          opener.openTracker().continueAs(next);
-          locks.tellAll();
-        });
+        () -> lifecycle.continueAs(next));
   }
 
   /** Whether all opens and locks have been reported to the MRCs. */
   public boolean hasToldOpens() {
-    return gateway.await(() -> opener.openTracker().hasReportedAll() && locks.hasTold());
+    return gateway.await(() -> parts.opener.openTracker().hasReportedAll() && parts.locks.hasTold());
   }
 
   /** Opens nothing more and releases what is open, in the background. Returns at once. */
   @Override
   public void close() {
     gateway.run(
-        () -> {
-          opener.close();
-          speculativeFileOpener.clear();
-          files.handles().forEach(this::release);
-          locks.end();
-          var unused =
-              allOf(files.all().stream().map(open -> open.drain(WriteDrainReason.SYNC)).toList())
-                  .thenCompose(sent -> holder.handOver(holder.behind()))
-                  .thenCompose(flushed -> holder.end());
-        });
+        lifecycle::close);
   }
 
   /** Whether the volume is closed and has nothing left to send to the cluster. */
   public boolean isDone() {
-    return gateway.await(() -> opener.isDone() && metadataWriteBack.dirtyPartitions().isEmpty());
+    return gateway.await(() -> parts.opener.isDone() && parts.metadataWriteBack.dirtyPartitions().isEmpty());
   }
 
   /** Stops retrying the flushes of released files, and logs the files that remain unflushed. */
   public void giveUp() {
     gateway.run(
-        () -> {
-          files.logUnflushed();
-          metadataWriteBack.close();
-          writeBack.close(files.all());
-          recovery.close();
-        });
+        lifecycle::giveUp);
   }
 
   private <T> CompletionStage<Result<T>> onInode(
       long inode, Supplier<CompletionStage<Result<T>>> call) {
-    return gateway.call(() -> refusals.onInode(inode, call));
+    return gateway.call(() -> parts.refusals.onInode(inode, call));
   }
 
   private <T> CompletionStage<Result<T>> onHandle(
       long handle, Supplier<CompletionStage<Result<T>>> call) {
-    return gateway.call(() -> refusals.onHandle(handle, call));
+    return gateway.call(() -> parts.refusals.onHandle(handle, call));
   }
 
-  private <T> CompletionStage<Result<T>> once(
-      long inode, Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
-    return mrc.once(PartitionId.ofInode(volume, inode), gateway.memo(), command);
-  }
+
 
   // ---- reads of the namespace
 
   @Override
   public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
-    return onInode(parent, () -> attributes.lookup(parent, name));
+    return onInode(parent, () -> parts.attributes.lookup(parent, name));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> getAttributes(long inode) {
-    return onInode(inode, () -> attributes.get(inode));
+    return onInode(inode, () -> parts.attributes.get(inode));
   }
 
   @Override
@@ -561,104 +329,77 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return gateway.call(
         () -> {
           CompletionStage<Result<DirectoryPage>> page =
-              refusals.onInode(inode, () -> names.readDirectory(inode, afterCookie, maxEntries));
+              parts.refusals.onInode(inode, () -> parts.names.readDirectory(inode, afterCookie, maxEntries));
           return afterCookie > 0
               ? page
-              : page.whenComplete((first, failure) -> prefetch.listed(inode));
+              : page.whenComplete((first, failure) -> parts.prefetch.listed(inode));
         });
   }
 
   @Override
   public CompletionStage<Result<byte[]>> readLink(long inode) {
-    return gateway.call(() -> reads.readInode(inode, r -> new VolumeCommand.ReadLink(inode, r)));
+    return gateway.call(() -> parts.reads.readInode(inode, r -> new VolumeCommand.ReadLink(inode, r)));
   }
 
   @Override
-  public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {
-    return gateway.call(
-        () ->
-            holder.misses(inode, name, isAcl(name))
-                ? failed(Errno.ENODATA)
-                : reads.readInode(inode, r -> new VolumeCommand.GetXattr(inode, name, r)));
-  }
+  public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {return gateway.call(() -> parts.xattrs.get(inode, name));}
 
   @Override
-  public CompletionStage<Result<List<Name>>> listXattrs(long inode) {
-    return gateway.call(() -> reads.readInode(inode, r -> new VolumeCommand.ListXattrs(inode, r)));
-  }
+  public CompletionStage<Result<List<Name>>> listXattrs(long inode) {return gateway.call(() -> parts.xattrs.list(inode));}
 
   // ---- changes of the namespace
 
   @Override
   public CompletionStage<Result<Done>> setXattr(
-      long inode, Name name, byte[] value, XattrMode mode) {
-    return gateway.call(
-        () -> {
-          if (isAcl(name) && cluster.view().protocol() < Protocol.ACLS) {
-            return failed(
-                Errno.EOPNOTSUPP,
-                "access control lists need a cluster whose nodes all run this version");
-          }
-          return once(inode, r -> new VolumeCommand.SetXattr(inode, name, value, mode, r));
-        });
-  }
+      long inode, Name name, byte[] value, XattrMode mode) {return gateway.call(() -> parts.xattrs.set(inode, name, value, mode));}
 
-  /** ACLs are the only extended attributes that MRCs interpret. */
-  private static boolean isAcl(Name name) {
-    return new String(name.bytes(), StandardCharsets.ISO_8859_1).startsWith("system.posix_acl_");
-  }
+  
 
   @Override
-  public CompletionStage<Result<Done>> removeXattr(long inode, Name name) {
-    return gateway.call(() -> once(inode, r -> new VolumeCommand.RemoveXattr(inode, name, r)));
-  }
+  public CompletionStage<Result<Done>> removeXattr(long inode, Name name) {return gateway.call(() -> parts.xattrs.remove(inode, name));}
 
   @Override
   public CompletionStage<Result<Attributes>> makeNode(
       long parent, Name name, int mode, int rdev, Caller caller) {
-    return gateway.call(() -> changes.makeNode(parent, name, mode, rdev, caller));
+    return gateway.call(() -> parts.changes.makeNode(parent, name, mode, rdev, caller));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeDirectory(
       long parent, Name name, int mode, Caller caller) {
-    return gateway.call(() -> changes.makeDirectory(parent, name, mode, caller));
+    return gateway.call(() -> parts.changes.makeDirectory(parent, name, mode, caller));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeSymlink(
       long parent, Name name, byte[] target, Caller caller) {
-    return gateway.call(() -> changes.makeSymlink(parent, name, target, caller));
+    return gateway.call(() -> parts.changes.makeSymlink(parent, name, target, caller));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> link(long inode, long newParent, Name newName) {
-    return gateway.call(() -> attributes.overlaid(() -> changes.link(inode, newParent, newName)));
+    return gateway.call(() -> parts.attributes.overlaid(() -> parts.changes.link(inode, newParent, newName)));
   }
 
   @Override
   public CompletionStage<Result<Done>> unlink(long parent, Name name) {
-    return gateway.call(
-        () -> {
-          // The MRC deletes a closed file faster.
-          return changes.unlink(parent, name, () -> opener.flushCloses(parent));
-        });
-  }
+// The MRC deletes a closed file faster.
+return gateway.call(() -> parts.changes.unlink(parent, name, () -> parts.opener.flushCloses(parent)));}
 
   @Override
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
-    return gateway.call(() -> changes.removeDirectory(parent, name));
+    return gateway.call(() -> parts.changes.removeDirectory(parent, name));
   }
 
   @Override
   public CompletionStage<Result<Done>> rename(
       long parent, Name name, long newParent, Name newName, RenameMode mode) {
-    return gateway.call(() -> names.rename(parent, name, newParent, newName, mode));
+    return gateway.call(() -> parts.names.rename(parent, name, newParent, newName, mode));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
-    return gateway.call(() -> attributes.set(inode, change, gateway.memo()));
+    return gateway.call(() -> parts.attributes.set(inode, change, gateway.memo()));
   }
 
   // ---- replica counts
@@ -675,8 +416,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             return done();
           }
           if (cluster.view().protocol() < Protocol.MOVES) {
-            return failed(
-                Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe");
+            return VolumeFeatureSwitch.unsupportedByCluster();
           }
           int width = known.get().policy().striping().width();
           return cluster.askDirectory(r -> new DirectoryCommand.MakeSets(copies, width, r));
@@ -690,7 +430,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    */
   public CompletionStage<Result<ReplicasStatus>> setReplicas(long inode, int copies) {
     return gateway.call(
-        () -> mrc.ask(new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r)));
+        () -> parts.mrc.ask(new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r)));
   }
 
   /**
@@ -709,7 +449,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    */
   public CompletionStage<Result<Attributes>> setNewFileReplicas(long directory, int copies) {
     return cluster.view().protocol() < Protocol.DIRECTORY_REPLICAS
-        ? failed(Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe")
+        ? VolumeFeatureSwitch.unsupportedByCluster()
         : setAttributes(directory, AttributeChange.NONE.withNewFileReplicas(copies));
   }
 
@@ -725,7 +465,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
                     Errno.EOPNOTSUPP,
                     "files without a name need a cluster whose nodes all run this version")
                 : opened(
-                    opener.create(
+                    parts.opener.create(
                         parent, name, mode, caller, exclusive, truncate, gateway.memo())));
   }
 
@@ -736,8 +476,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         () ->
             opened(
                 truncate
-                    ? fence.guardInode(inode, () -> opener.open(inode, true))
-                    : speculativeFileOpener.open(inode)));
+                    ? parts.fence.guardInode(inode, () -> parts.opener.open(inode, true))
+                    : parts.speculativeFileOpener.open(inode)));
   }
 
   private static CompletionStage<Result<OpenedFile>> opened(
@@ -748,122 +488,63 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> release(long handle) {
     return gateway.call(
-        () -> {
-          OpenInode open = files.ofHandle(handle);
-          speculativeFileOpener.forget(handle);
-          refusals.released(handle);
-          CompletionStage<Result<Done>> released = opener.release(handle);
-          return open == null
-              ? released
-              : released.thenApply(
-                  r -> {
-                    quotaVoucherClient.returnSpare(open, true);
-                    closed(open.file().inode());
-                    return r;
-                  });
-        });
+        () -> lifecycle.release(handle));
   }
 
-  /** Reports the last close at once if other clients may want the file's locks. */
-  private void closed(long inode) {
-    if (locks.isShared(inode) && files.ofInode(inode) == null) {
-      opener.flushCloses(inode);
-    }
-  }
+  
 
   @Override
   public ClientLocks locks() {
-    return locks;
+    return parts.locks;
   }
 
   /** Handles a notification from the cluster. */
   public void heard(SessionEvent event) {
     gateway.run(
-        () -> {
-          switch (event) {
-            case SessionEvent.LocksWanted(FileId file) -> locks.heard(file.inode());
-            case SessionEvent.Recalled(PartitionId partition, Recall recall) ->
-                holder.recalled(partition, recall);
-            case SessionEvent.FileGone(FileId file) -> LOG.info("file={} event=gone", file);
-          }
-        });
+        () -> lifecycle.onEvent(event));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
     Memo memo = Memo.ofCall();
     return onInode(
-        inode, () -> fence.guardInode(inode, () -> opener.truncate(inode, sizeBytes, memo)));
+        inode, () -> parts.fence.guardInode(inode, () -> parts.opener.truncate(inode, sizeBytes, memo)));
   }
 
   // ---- file data
 
+private <T> CompletionStage<Result<T>> onRevalidated(long handle, Supplier<CompletionStage<Result<T>>> call) { return onHandle(handle, () -> parts.coherence.afterRevalidation(handle, call)); }
+
+private <T> CompletionStage<Result<T>> onWrite(long handle, Supplier<CompletionStage<Result<T>>> call) { return onHandle(handle, () -> parts.coherence.coherentWrite(handle, call)); }
+
+private <T> CompletionStage<Result<T>> onExtend(long handle, Supplier<CompletionStage<Result<T>>> call) { return onHandle(handle, () -> parts.coherence.thenReportSize(handle, parts.coherence.afterRevalidation(handle, call))); }
+
   @Override
   public CompletionStage<Result<Integer>> read(
-      long handle, long offset, MemorySegment destination) {
-    return onHandle(
-        handle,
-        () ->
-            coherence.afterRevalidation(
-                handle,
-                () ->
-                    prefetch.read(
-                        handle,
-                        offset,
-                        destination,
-                        () -> calls.read(handle, offset, destination))));
-  }
+      long handle, long offset, MemorySegment destination) {Supplier<CompletionStage<Result<Integer>>> fromOsds = () -> parts.calls.read(handle, offset, destination);
+return onRevalidated(handle, () -> parts.prefetch.read(handle, offset, destination, fromOsds));}
 
   @Override
   public Optional<MemorySegment> prefetched(long handle) {
-    return prefetch.fetched(handle);
+    return parts.prefetch.fetched(handle);
   }
 
   @Override
   public CompletionStage<Result<Integer>> write(
-      long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return onHandle(
-        handle,
-        () ->
-            coherence.coherentWrite(
-                handle, () -> calls.write(handle, offset, source, clearPrivileges, true)));
-  }
+      long handle, long offset, MemorySegment source, boolean clearPrivileges) {return onWrite(handle, () -> parts.calls.write(handle, offset, source, clearPrivileges, true));}
 
   @Override
   public CompletionStage<Result<Integer>> writeThrough(
-      long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return onHandle(
-        handle,
-        () ->
-            coherence.coherentWrite(
-                handle, () -> calls.write(handle, offset, source, clearPrivileges, false)));
-  }
+      long handle, long offset, MemorySegment source, boolean clearPrivileges) {return onWrite(handle, () -> parts.calls.write(handle, offset, source, clearPrivileges, false));}
 
   @Override
   public CompletionStage<Result<Long>> append(
-      long handle, MemorySegment source, boolean clearPrivileges) {
-    Memo memo = Memo.ofCall();
-    return onHandle(
-        handle,
-        () ->
-            coherence.thenReportSize(
-                handle,
-                coherence.afterRevalidation(
-                    handle, () -> calls.append(handle, source, clearPrivileges, memo))));
-  }
+      long handle, MemorySegment source, boolean clearPrivileges) {Memo memo = Memo.ofCall();
+return onExtend(handle, () -> parts.calls.append(handle, source, clearPrivileges, memo));}
 
   @Override
   public CompletionStage<Result<Done>> allocate(
-      long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges) {
-    return onHandle(
-        handle,
-        () ->
-            coherence.thenReportSize(
-                handle,
-                coherence.afterRevalidation(
-                    handle,
-                    () -> calls.allocate(handle, offset, length, keepsSize, clearPrivileges))));
-  }
+      long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges) {return onExtend(handle, () -> parts.calls.allocate(handle, offset, length, keepsSize, clearPrivileges));}
 
   @Override
   public CompletionStage<Result<Done>> punch(
@@ -871,98 +552,55 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return onHandle(
         handle,
         () ->
-            coherence.thenReportSize(
+            parts.coherence.thenReportSize(
                 handle,
-                fence.guardHandle(
-                    handle, () -> calls.punch(handle, offset, length, clearPrivileges))));
+                parts.fence.guardHandle(
+                    handle, () -> parts.calls.punch(handle, offset, length, clearPrivileges))));
   }
 
   @Override
   public CompletionStage<Result<Long>> copy(
       long from, long fromOffset, long to, long toOffset, long length) {
-    return gateway.call(
-        () -> {
-          // An OSD's copy has no deadline within the lease, so the caller copies a locked file
-          // itself.
-          return fence.applies(from) || fence.applies(to)
-              ? failed(Errno.EOPNOTSUPP)
-              : copies.copy(from, fromOffset, to, toOffset, length);
-        });
-  }
+// An OSD's copy has no deadline within the lease, so the caller copies a locked file itself.
+return gateway.call(() -> parts.fence.applies(from) || parts.fence.applies(to) ? failed(Errno.EOPNOTSUPP) : parts.copies.copy(from, fromOffset, to, toOffset, length));}
 
   @Override
-  public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
-    return onHandle(
-        handle, () -> coherence.afterRevalidation(handle, () -> calls.seek(handle, offset, hole)));
-  }
+  public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {return onRevalidated(handle, () -> parts.calls.seek(handle, offset, hole));}
 
   @Override
   public CompletionStage<Result<Long>> allocatedBytes(Attributes file) {
     return gateway.call(
         () -> {
           FileId id = new FileId(volume, file.inode());
-          OpenInode open = files.ofInode(file.inode());
+          OpenInode open = parts.files.ofInode(file.inode());
           return open != null && open.content().hasBufferedWrites()
               ? failed(Errno.EAGAIN, "the OSDs do not have all writes yet")
-              : space.allocatedBytes(id, file);
+              : parts.space.allocatedBytes(id, file);
         });
   }
 
   @Override
   public CompletionStage<Result<Done>> flush(long handle) {
-    return gateway.call(() -> calls.flush(handle).thenApply(r -> refusals.closed(handle, r)));
+    return gateway.call(() -> parts.calls.flush(handle).thenApply(r -> parts.refusals.closed(handle, r)));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return gateway.call(() -> syncFile(handle, FlushLevel.FSYNC));
+    return gateway.call(() -> parts.syncs.syncFile(handle, FlushLevel.FSYNC));
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
-    return gateway.call(() -> syncFile(handle, FlushLevel.DATASYNC));
+    return gateway.call(() -> parts.syncs.syncFile(handle, FlushLevel.DATASYNC));
   }
 
-  private CompletionStage<Result<Done>> syncFile(long handle, FlushLevel level) {
-    Memo memo = gateway.memo(); // the fence may continue in a later message
-    return fence
-        .guardHandle(handle, () -> calls.fsync(handle, level, memo))
-        .thenApply(r -> refusals.fileSynced(handle, r));
-  }
+
 
   @Override
-  public CompletionStage<Result<Done>> fsyncDirectory(long inode) {
-    return gateway.call(
-        () -> {
-          PartitionId partition = PartitionId.ofInode(volume, inode);
-          var flushed = metadataWriteBack.flushAndSync(partition.number());
-          return then(flushed, isSynced -> isSynced ? done() : mrc.sync(partition))
-              .thenApply(
-                  r ->
-                      flush.takeLoss(new FileId(volume, inode))
-                          ? RefusedChangeTracker.<Done>error(inode)
-                          : r)
-              .thenApply(r -> refusals.inodeSynced(inode, r));
-        });
-  }
+  public CompletionStage<Result<Done>> fsyncDirectory(long inode) {return gateway.call(() -> parts.syncs.syncDirectory(inode));}
 
   @Override
-  public CompletionStage<Result<Done>> sync() {
-    return gateway.call(
-        () ->
-            calls
-                .sync()
-                .thenCompose(
-                    content ->
-                        partitionBroadcaster
-                            .askAll(mrc::sync)
-                            .thenApply(
-                                all ->
-                                    content instanceof Result.Ok<Done>
-                                        ? all.map(synced -> Done.DONE)
-                                        : content))
-                .thenApply(refusals::volumeSynced));
-  }
+  public CompletionStage<Result<Done>> sync() {return gateway.call(parts.syncs::syncVolume);}
 
   /**
    * Does the periodic work; to be called about once a second. It completes the pending syncs of
@@ -971,12 +609,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    */
   public void report() {
     gateway.run(
-        () -> {
-          BackgroundTaskGuard.run("opens", opener.openTracker()::tick);
-          BackgroundTaskGuard.run("locks", locks::tick);
-          BackgroundTaskGuard.run("flush", () -> calls.report(clock.localInstant()));
-          fence.forgetClosed();
-        });
+        lifecycle::tick);
   }
 
   // ---- about the volume
@@ -988,16 +621,16 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<VolumeStatistics>> statistics(long inode) {
-    return gateway.call(() -> volumeUsageCollector.statistics(() -> attributes.get(inode)));
+    return gateway.call(() -> parts.volumeUsageCollector.statistics(() -> parts.attributes.get(inode)));
   }
 
   @Override
   public CompletionStage<Result<String>> describe(long inode) {
-    return gateway.call(() -> new InodeInfoFormatter(cluster, mrc, volume).describe(inode));
+    return gateway.call(() -> new InodeInfoFormatter(cluster, parts.mrc, volume).describe(inode));
   }
 
   @Override
   public CompletionStage<Result<CheckedContent>> check(long inode) {
-    return gateway.call(() -> fileScrubClient.check(inode));
+    return gateway.call(() -> parts.fileScrubClient.check(inode));
   }
 }

@@ -1,0 +1,43 @@
+package io.troupe.gateway.fs;
+
+import static io.troupe.actors.access.AsyncResults.both;
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.then;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.gateway.backlog.MetadataWriteBack;
+import io.troupe.gateway.backlog.RefusedChangeTracker;
+import io.troupe.gateway.content.FileFlusher;
+import io.troupe.gateway.content.FlushLevel;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.succession.Memo;
+import java.util.concurrent.CompletionStage;
+
+/** Implements fsync(2) and syncfs(2), which also report the buffered changes that an MRC has refused. */
+record SyncOperations(VolumeId volume, Mrc mrc, PartitionBroadcaster partitions, FileHandleOperations calls, FileFlusher flush, MetadataWriteBack metadataWriteBack, LockFence fence, RefusedChangeReporter refusals) {
+  CompletionStage<Result<Done>> syncFile(long handle, FlushLevel level) {
+    Memo memo = mrc.mailbox().memo(); // the fence may continue in a later message
+    return fence
+        .guardHandle(handle, () -> calls.fsync(handle, level, memo))
+        .thenApply(r -> refusals.fileSynced(handle, r));
+  }
+
+CompletionStage<Result<Done>> syncDirectory(long inode) { PartitionId partition = PartitionId.ofInode(volume, inode);
+          var flushed = metadataWriteBack.flushAndSync(partition.number());
+          return then(flushed, isSynced -> isSynced ? done() : mrc.sync(partition))
+              .thenApply(
+                  r ->
+                      flush.takeLoss(new FileId(volume, inode))
+                          ? RefusedChangeTracker.<Done>error(inode)
+                          : r)
+              .thenApply(r -> refusals.inodeSynced(inode, r)); }
+
+/** Syncs the metadata after the data, even if that has failed. */
+CompletionStage<Result<Done>> syncVolume() { var data = calls.sync();
+var metadata = data.thenCompose(synced -> map(partitions.askAll(mrc::sync), all -> Done.DONE));
+return both(data, metadata).thenApply(refusals::volumeSynced); } }

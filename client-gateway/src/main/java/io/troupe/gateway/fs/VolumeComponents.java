@@ -1,0 +1,246 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.actor.GatewayMailbox;
+import io.troupe.gateway.actor.VolumeGatewayActor;
+import io.troupe.gateway.backlog.BacklogShelf;
+import io.troupe.gateway.backlog.CachingMetadataReader;
+import io.troupe.gateway.backlog.MetadataChangeRouter;
+import io.troupe.gateway.backlog.MetadataWriteBack;
+import io.troupe.gateway.content.DataWriteBack;
+import io.troupe.gateway.content.FileDelegationView;
+import io.troupe.gateway.content.FileFlusher;
+import io.troupe.gateway.content.FileSpaceQueries;
+import io.troupe.gateway.content.FlushSafetyRules;
+import io.troupe.gateway.content.OpenFileIo;
+import io.troupe.gateway.content.QuotaVoucherClient;
+import io.troupe.gateway.content.WriteJournalRecovery;
+import io.troupe.gateway.content.WriteMemoryBudget;
+import io.troupe.gateway.content.WriteReplayer;
+import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.io.HeldCapabilities;
+import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.journal.JournalStore;
+import io.troupe.gateway.locks.ClientLocks;
+import io.troupe.gateway.opens.FileOpener;
+import io.troupe.gateway.opens.OpenFileTable;
+import io.troupe.gateway.opens.SmallFilePrefetcher;
+import io.troupe.gateway.opens.SpeculativeFileOpener;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.GatewayClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.ports.MrcSyncedClock;
+import io.troupe.gateway.session.SessionLeaseRenewer;
+import java.time.Clock;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** Creates and connects the components of one open volume, so that all their replies and timeouts arrive in its gateway actor. Only that actor may call a component, unless the component's class comment says otherwise. */
+final class VolumeComponents {
+  final VolumeId volume;
+  final ClusterPort cluster;
+  final GatewayMailbox gateway;
+  final Mrc mrc;
+  final Timer timer;
+  final MrcSyncedClock clock;
+  final PartitionBroadcaster partitionBroadcaster;
+  final VolumeUsageCollector volumeUsageCollector;
+  final FileSpaceQueries space;
+  final FileScrubClient fileScrubClient;
+  final OpenFileTable files;
+  final FileOpener opener;
+  final SpeculativeFileOpener speculativeFileOpener;
+  final SmallFilePrefetcher prefetch;
+  final InodeAttributeOperations attributes;
+  final FileHandleOperations calls;
+  final DirectoryOperations names;
+  final ClientLocks locks;
+  final SessionLeaseRenewer sessionLeaseRenewer;
+  final SessionOpensAndLocks sessionOpensAndLocks;
+  final LockFence fence;
+  final FileFlusher flush;
+  final Holder holder;
+  final DataCoherenceGuard coherence;
+  final ServerSideCopyClient copies;
+  final MetadataWriteBack metadataWriteBack;
+  final RefusedChangeReporter refusals;
+  final CachingMetadataReader reads;
+  final MetadataChangeRouter changes;
+  final QuotaVoucherClient quotaVoucherClient;
+  final DataWriteBack writeBack;
+  final WriteJournalRecovery recovery;
+final XattrOperations xattrs;
+final SyncOperations syncs;
+
+// The owner of the file system sets these from its own thread.
+volatile Optional<JournalStore> journals = Optional.empty();
+  volatile Optional<BacklogShelf> backlogStore = Optional.empty();
+  volatile boolean takesDelegations;
+  volatile OpenAuthorizationClient openAuthorizationClient;
+
+  VolumeComponents(
+      VolumeId volume,
+      ClusterPort sharedCluster,
+      Mrc givenMrc,
+      StripedIo sharedIo,
+      Retry sharedRetry,
+      ActorRef<SessionEvent> session,
+      Clock clock,
+      FlushSafetyRules rules,
+      WriteMemoryBudget memory,
+      DelegationClientSetup setup) {
+    this.volume = volume;
+    Mrc plain =
+        givenMrc.mailbox().equals(GatewayMailbox.NONE)
+            ? givenMrc.in(VolumeGatewayActor.withoutActorSystem())
+            : givenMrc;
+    this.gateway = plain.mailbox();
+    this.cluster = new GatewayClusterPort(sharedCluster, gateway);
+    StripedIo unfenced = sharedIo.in(gateway);
+    Retry retry = sharedRetry.in(gateway);
+    this.timer = retry.timer();
+    this.files = new OpenFileTable((file, d) -> flusher().opened(file, d), gateway);
+    this.holder =
+        new Holder(
+            new Holder.Around(
+                setup.id(),
+                volume,
+                cluster,
+                retry.timer(),
+                clock,
+                this::session,
+                new ClientDirtyStateAdapter(files, this::flusher, this::backlogs)),
+            setup.rules());
+    this.mrc = plain.heldBy(holder);
+    this.clock = new MrcSyncedClock(clock);
+    this.metadataWriteBack =
+        new MetadataWriteBack(
+            new MetadataWriteBack.WriteBackContext(
+                volume, cluster, plain, holder, retry.timer(), this.clock, this::opener));
+    this.refusals = new RefusedChangeReporter(metadataWriteBack.refused(), files);
+    metadataWriteBack.refused().onRefusal(refusals::refused);
+    this.reads = new CachingMetadataReader(volume, mrc, holder);
+    this.changes = new MetadataChangeRouter(volume, mrc, Optional.of(metadataWriteBack));
+    this.partitionBroadcaster = new PartitionBroadcaster(volume, cluster);
+    this.volumeUsageCollector =
+        new VolumeUsageCollector(volume, cluster, partitionBroadcaster, mrc, retry.timer());
+    this.sessionLeaseRenewer =
+        new SessionLeaseRenewer(volume, cluster, timer, clock, this.clock, this::sessionState);
+    this.fence =
+        new LockFence(volume, sessionLeaseRenewer, mrc, files, inode -> locks().isLocked(inode));
+    StripedIo io = unfenced.withFilter(fence::wrap);
+    WriteReplayer writeReplayer = new WriteReplayer(io, memory, gateway);
+    this.flush =
+        new FileFlusher(cluster, mrc, retry, io::isAlive, rules, writeReplayer, changes.backlogs());
+    this.space = new FileSpaceQueries(cluster, mrc);
+    this.fileScrubClient = new FileScrubClient(cluster, mrc, volume, retry, io::isAlive);
+    this.quotaVoucherClient =
+        new QuotaVoucherClient(
+            () -> cluster.has(volume, VolumeFeature.QUOTAS),
+            mrc,
+            retry.timer(),
+            changes.backlogs());
+    this.openAuthorizationClient =
+        new OpenAuthorizationClient(
+            volume, cluster, mrc, new HeldCapabilities(sharedCluster, sharedRetry.timer()));
+    OpenFileIo content =
+        new OpenFileIo(mrc, io, retry, this.clock, writeReplayer, quotaVoucherClient);
+    FileDelegationView leases =
+        new FileDelegationAdapter(
+            holder,
+            metadataWriteBack,
+            () -> takesDelegations && cluster.view().protocol() >= Protocol.DELEGATIONS);
+    this.writeBack =
+        new DataWriteBack(content, memory, leases, space::hasAmpleSpace, setup.writeBackRules());
+    this.recovery = new WriteJournalRecovery(volume, writeBack);
+    this.opener =
+        new FileOpener(
+            volume,
+            cluster,
+            mrc,
+            this.clock,
+            retry.timer(),
+            content,
+            flush,
+            files,
+            session,
+            sessionLeaseRenewer,
+            changes.backlogs());
+    this.speculativeFileOpener =
+        new SpeculativeFileOpener(
+            opener,
+            files,
+            holder,
+            retry.timer(),
+            () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS && !cluster.isLimited());
+    this.prefetch =
+        new SmallFilePrefetcher(
+            volume, speculativeFileOpener, files, holder, unfenced, retry.timer(), gateway);
+    this.attributes =
+        new InodeAttributeOperations(reads, changes, files, content, flush, writeBack);
+    this.copies =
+        new ServerSideCopyClient(cluster, mrc, files, attributes, flush, retry.timer(), this.clock);
+    this.coherence = new DataCoherenceGuard(holder, files, attributes, flush, fence);
+    this.calls =
+        new FileHandleOperations(
+            files, content, writeBack, flush, space, memory, attributes::clearPrivileges);
+    this.names =
+        new DirectoryOperations(volume, cluster, mrc, reads, changes, files, opener, calls);
+    this.locks =
+        new ClientLocks(
+            new MrcLockClient(volume, cluster, mrc, opener, files, flush, fence, attributes::get),
+            retry.timer());
+    opener.openTracker().onMrcRestart(locks::tellAll);
+    this.sessionOpensAndLocks =
+        new SessionOpensAndLocks(
+            volume, opener.openTracker(), speculativeFileOpener, files, locks, fence);
+  this.xattrs = new XattrOperations(volume, cluster, mrc, holder, reads);
+this.syncs = new SyncOperations(volume, mrc, partitionBroadcaster, calls, flush, metadataWriteBack, fence, refusals); }
+
+VolumeTakeover takeover() { return new VolumeTakeover(
+            volume,
+            cluster,
+            mrc,
+            timer,
+            holder,
+            partitionBroadcaster,
+            files,
+            opener,
+            flush,
+            locks,
+            fence,
+            metadataWriteBack,
+            refusals,
+            backlogStore,
+            writeBack,
+            recovery,
+            journals); }
+
+// ---- for components that are created before those that they call
+
+  private SessionOpensAndLocks sessionState() {
+    return sessionOpensAndLocks;
+  }
+
+  private FileFlusher flusher() {
+    return flush;
+  }
+
+  private MetadataWriteBack backlogs() {
+    return metadataWriteBack;
+  }
+
+  private FileOpener opener() {
+    return opener;
+  }
+
+  private ActorRef<SessionEvent> session() {
+    return opener.openTracker().session();
+  }
+
+private ClientLocks locks() { return locks; } }
