@@ -1,5 +1,6 @@
 package io.troupe.gateway.content;
 
+import io.troupe.actors.time.Backoff;
 import io.troupe.gateway.io.Retry;
 import java.time.Duration;
 import java.util.Optional;
@@ -10,13 +11,13 @@ import java.util.Optional;
  * for, because their own callers have long returned. Not thread-safe.
  */
 final class WriteBackoff {
-  private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(2).toNanos();
-  private static final long MAX_PAUSE_NANOS = Duration.ofMillis(250).toNanos();
+  private static final Backoff BACKOFF = Backoff.ofMillis(2, 250);
+  
 
   private final Retry limits;
 
   /** 0 while attempts succeed. */
-  private long pauseNanos;
+  private int pauses;
 
   private boolean isPaused;
   private boolean isTimerSet;
@@ -33,7 +34,7 @@ final class WriteBackoff {
   }
 
   boolean isFailing() {
-    return pauseNanos != 0;
+    return pauses != 0;
   }
 
   boolean isPaused() {
@@ -43,7 +44,7 @@ final class WriteBackoff {
   void succeeded() {
     lastReplyNanos = now();
     if (!isPaused) {
-      pauseNanos = 0;
+      pauses = 0;
     }
   }
 
@@ -61,14 +62,14 @@ final class WriteBackoff {
     }
     if (!isPaused) {
       isPaused = true;
-      pauseNanos = Math.clamp(2 * pauseNanos, FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS);
+      pauses++;
     }
     return true;
   }
 
   /** Resets the backoff once no write is left to retry. */
   void reset() {
-    pauseNanos = 0;
+    pauses = 0;
   }
 
   /** The length of a new pause, once; {@link #endPause} follows after that time. */
@@ -77,7 +78,7 @@ final class WriteBackoff {
       return Optional.empty();
     }
     isTimerSet = true;
-    return Optional.of(Duration.ofNanos(pauseNanos));
+    return Optional.of(isFailing() ? BACKOFF.delayAfter(pauses - 1) : Duration.ZERO);
   }
 
   void endPause() {

@@ -2,6 +2,7 @@ package io.troupe.gateway.io;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.time.Backoff;
 import io.troupe.gateway.actor.GatewayMailbox;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -25,10 +26,10 @@ import java.util.function.UnaryOperator;
  * @param isHard whether to retry forever; {@code limit} then applies to each attempt
  */
 public record Retry(Timer timer, Duration limit, Duration longest, boolean isHard) {
-  /** About the time in which an OSD carries a few requests out. */
-  private static final Duration INITIAL_DELAY = Duration.ofMillis(2);
+  /** The first delay is about the time in which an OSD carries a few requests out. */
+  private static final Backoff BACKOFF = Backoff.ofMillis(2, 250);
 
-  private static final Duration MAX_DELAY = Duration.ofMillis(250);
+  
 
   /** Creates a policy that eventually gives up. */
   public Retry(Timer timer, Duration limit, Duration totalLimit) {
@@ -47,7 +48,7 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
   public final class Tries {
     private final long begun = timer.awakeNanos();
     private final BooleanSupplier isAlive;
-    private Duration next = INITIAL_DELAY;
+    private Backoff backoff = BACKOFF;
 
     /** When the peer was last known to be alive. */
     private volatile long lastAliveNanos = begun;
@@ -91,22 +92,22 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
       if (remaining.isZero()) {
         return false;
       }
-      schedule(next.compareTo(remaining) < 0 ? next : remaining, action);
+      schedule(backoff.delay().compareTo(remaining) < 0 ? backoff.delay() : remaining, action);
       return true;
     }
 
     /** Schedules a retry; returns false instead if it would come after the deadline. */
     public boolean again(Runnable action) {
       checkAlive();
-      if (next.compareTo(remaining()) > 0) {
+      if (backoff.delay().compareTo(remaining()) > 0) {
         return false;
       }
-      schedule(next, action);
+      schedule(backoff.delay(), action);
       return true;
     }
 
     private void schedule(Duration delay, Runnable action) {
-      next = next.compareTo(MAX_DELAY.dividedBy(2)) > 0 ? MAX_DELAY : next.multipliedBy(2);
+      backoff = backoff.next();
       timer.after(delay, action);
     }
   }

@@ -12,6 +12,7 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.locks.LockTable;
 import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.time.Backoff;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
@@ -40,12 +41,11 @@ public final class ClientLocks {
   private static final Duration CONFLICT_GRACE = Duration.ofMillis(5);
 
   /**
-   * The initial backoff if the MRC does not reply, or does not know all clients' locks yet. It
-   * doubles.
+   * Applies if the MRC does not reply, or does not know all clients' locks yet. 
    */
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
+  private static final Backoff BACKOFF = Backoff.ofMillis(20, 640);
 
-  private static final int MAX_BACKOFF_SHIFT = 5;
+  
 
   /** Allows for the eviction of a dead client, and for the grace period of a restarted MRC. */
   private static final long TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
@@ -409,14 +409,14 @@ public final class ClientLocks {
                 .forEach(w -> refused(w, Errno.ENOLCK));
             file.removeUnlockWaiters(w -> now - w.since() > TIMEOUT_NANOS).forEach(this::granted);
             pause[0] = file.pause();
-            pause[1] = Math.min(file.failedAttempts(), MAX_BACKOFF_SHIFT);
+            pause[1] = file.failedAttempts();
           }
         });
     if (continues[0]) {
       pump(inode);
     } else {
       timer.after(
-          FIRST_PAUSE.multipliedBy(1L << pause[1]),
+          BACKOFF.delayAfter(pause[1]),
           () -> {
             synchronized (this) {
               file.resume(pause[0]);
