@@ -407,11 +407,7 @@ public final class Mrc {
             });
   }
 
-  /** Sends a change to a File. It takes effect once, however often it is retried. */
-  public <T> CompletionStage<Result<T>> once(
-      FileId file, BiFunction<Attempt, ActorRef<Result<T>>, FileCommand> command) {
-    return once(file, Memo.NONE, command);
-  }
+  
 
   /** Sends a change to a File. It takes effect once, even if another process retries it. */
   public <T> CompletionStage<Result<T>> once(
