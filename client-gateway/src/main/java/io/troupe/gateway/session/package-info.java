@@ -1,4 +1,4 @@
-/** The client's session: its leases with the partitions, and the actor that receives its events. */
+/** The client's session: its leases with the partitions. */
 @NullMarked
 package io.troupe.gateway.session;
 
