@@ -5,6 +5,7 @@ import static io.troupe.actors.access.AsyncResults.done;
 import static io.troupe.actors.access.AsyncResults.map;
 import static io.troupe.actors.access.AsyncResults.ok;
 
+import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.access.Grant;
 import io.troupe.actors.delegation.Claimed;
 import io.troupe.actors.delegation.DelegationKeys;
@@ -316,7 +317,7 @@ public final class MetadataWriteBack {
 
   /** See {@link io.troupe.gateway.delegation.Writes#handOver}. */
   public CompletionStage<Result<Done>> flush(int partition) {
-    return flusher(partition).map(BacklogFlusher::flush).orElseGet(() -> done());
+    return flusher(partition).map(BacklogFlusher::flush).orElseGet(AsyncResults::done);
   }
 
   /** See {@link BacklogFlusher#flushAndSync}. */

@@ -1,6 +1,5 @@
 package io.troupe.gateway.content;
 
-import static io.troupe.actors.access.AsyncResults.done;
 import static io.troupe.actors.access.AsyncResults.map;
 import static io.troupe.actors.access.AsyncResults.ok;
 import static io.troupe.actors.access.AsyncResults.then;
@@ -204,7 +203,7 @@ public final class FileFlusher {
     return pending
         .map(
             known -> map(report(open.file(), known, false, answersRecall), attributes -> Done.DONE))
-        .orElseGet(() -> done());
+        .orElseGet(AsyncResults::done);
   }
 
   /** Reports the file size to the MRC while a flush is still waiting for OSDs. */

@@ -1,8 +1,8 @@
 package io.troupe.gateway.content;
 
-import static io.troupe.actors.access.AsyncResults.done;
 import static io.troupe.actors.access.AsyncResults.then;
 
+import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -114,7 +114,7 @@ public final class OpenInode {
   }
 
   private CompletionStage<Result<Done>> drain(WriteDrainReason reason, long from, long to) {
-    return sender.map(s -> s.drain(reason, from, to)).orElseGet(() -> done());
+    return sender.map(s -> s.drain(reason, from, to)).orElseGet(AsyncResults::done);
   }
 
   /** Runs an action after {@link #drain}, unless that fails. */

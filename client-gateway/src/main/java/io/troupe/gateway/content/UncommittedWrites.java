@@ -326,7 +326,9 @@ final class UncommittedWrites {
    * @return whether this is the OSD's first loss that the next flush will report
    */
   boolean abandonReplay(Write w, boolean isLost) {
-    removeIf(w.osd, w::equals);
+    OsdWrites osdWrites = byOsd.get(w.osd);
+if (osdWrites != null && osdWrites.writes.remove(w)) { if (osdWrites.writes.isEmpty()) { byOsd.remove(w.osd); }
+release(w); }
     endReplay(w);
     return isLost && lost.add(w.osd);
   }
