@@ -31,7 +31,8 @@ final class AsyncResultsTest {
   @Test
   void recoversOnlyFromTheGivenError() {
     assertThat(chain(failed(Errno.ENOENT))).isCompletedWithValue(Result.ok(0));
-    assertThat(chain(failed(Errno.EIO, "disk"))).isCompletedWithValue(Result.failed(Errno.EIO, "disk"));
+    assertThat(chain(failed(Errno.EIO, "disk")))
+        .isCompletedWithValue(Result.failed(Errno.EIO, "disk"));
   }
 
   @Test

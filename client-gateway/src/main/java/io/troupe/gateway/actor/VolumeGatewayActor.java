@@ -222,7 +222,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
 
   @Override
   public <T> CompletionStage<T> pipeIn(CompletionStage<T> reply) {
-assert isCurrent() : "a request was sent from outside the gateway actor";
+    assert isCurrent() : "a request was sent from outside the gateway actor";
     CompletableFuture<T> delivered = new CompletableFuture<>();
     forward(reply, delivered, this::deliver);
     return delivered;
@@ -237,7 +237,7 @@ assert isCurrent() : "a request was sent from outside the gateway actor";
 
   @Override
   public <T> CompletionStage<T> offload(Supplier<CompletionStage<T>> work) {
-assert isCurrent() : "a request was sent from outside the gateway actor";
+    assert isCurrent() : "a request was sent from outside the gateway actor";
     CompletableFuture<T> delivered = new CompletableFuture<>();
     GatewayTurn.outside(() -> forward(startOrFail(work), delivered, this::deliver));
     return delivered;

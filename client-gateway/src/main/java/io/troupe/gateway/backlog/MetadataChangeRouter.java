@@ -137,7 +137,10 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
         operation,
         change -> Done.DONE,
         inode -> done(),
-        () -> then(backlogs.map(b -> b.checkRemoval(parent, name)).orElseGet(AsyncResults::done), atMrc));
+        () ->
+            then(
+                backlogs.map(b -> b.checkRemoval(parent, name)).orElseGet(AsyncResults::done),
+                atMrc));
   }
 
   private static int modeOf(FileType type, int mode) {

@@ -75,7 +75,8 @@ public record FileSpaceQueries(ClusterPort cluster, Mrc mrc) {
   }
 
   /**
-   * Returns the allocated size of a file, which need not be open; ETIMEDOUT if that takes too long. The timeout completes the stage outside the gateway actor.
+   * Returns the allocated size of a file, which need not be open; ETIMEDOUT if that takes too long.
+   * The timeout completes the stage outside the gateway actor.
    */
   public CompletionStage<Result<Long>> allocatedBytes(FileId file, Attributes attributes) {
     long size = attributes.sizeBytes();

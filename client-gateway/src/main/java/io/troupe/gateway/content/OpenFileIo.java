@@ -253,11 +253,11 @@ public record OpenFileIo(
                 : map(write(open, endOffset, MemorySegment.NULL), none -> Done.DONE));
   }
 
-  
-
-  /** Appends to the file. This client's appends run one at a time.
- *
- * @return the offset of the written data; a resent request gets its original offset */
+  /**
+   * Appends to the file. This client's appends run one at a time.
+   *
+   * @return the offset of the written data; a resent request gets its original offset
+   */
   public CompletionStage<Result<Long>> append(OpenInode open, MemorySegment source, Memo memo) {
     return open.appender().enqueue(() -> appendNow(open, source, memo));
   }

@@ -327,8 +327,12 @@ final class UncommittedWrites {
    */
   boolean abandonReplay(Write w, boolean isLost) {
     OsdWrites osdWrites = byOsd.get(w.osd);
-if (osdWrites != null && osdWrites.writes.remove(w)) { if (osdWrites.writes.isEmpty()) { byOsd.remove(w.osd); }
-release(w); }
+    if (osdWrites != null && osdWrites.writes.remove(w)) {
+      if (osdWrites.writes.isEmpty()) {
+        byOsd.remove(w.osd);
+      }
+      release(w);
+    }
     endReplay(w);
     return isLost && lost.add(w.osd);
   }

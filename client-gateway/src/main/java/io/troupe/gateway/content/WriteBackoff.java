@@ -12,7 +12,6 @@ import java.util.Optional;
  */
 final class WriteBackoff {
   private static final Backoff BACKOFF = Backoff.ofMillis(2, 250);
-  
 
   private final Retry limits;
 

@@ -20,8 +20,6 @@ final class MigrationProgressPoller {
   /** A small file migrates within a few commits, whereas a large one may take arbitrarily long. */
   private static final Backoff INTERVAL = Backoff.ofMillis(20, 500);
 
-  
-
   private MigrationProgressPoller() {}
 
   static CompletionStage<Result<Done>> untilDone(
@@ -33,9 +31,16 @@ final class MigrationProgressPoller {
       Supplier<CompletionStage<Result<ReplicasStatus>>> ask,
       Consumer<ReplicasStatus> progress,
       Backoff pause) {
-    AsyncResults.Step<ReplicasStatus, Done> onStatus = status -> { progress.accept(status);
-return status.isDone() ? done() : new CompletableFuture<Done>().completeOnTimeout(Done.DONE, pause.delay().toMillis(), TimeUnit.MILLISECONDS).thenCompose(waited -> poll(ask, progress, pause.next())); };
-// The callback may block, so it must not run on an actor's thread.
-return ask.get().thenComposeAsync(onStatus);
+    AsyncResults.Step<ReplicasStatus, Done> onStatus =
+        status -> {
+          progress.accept(status);
+          return status.isDone()
+              ? done()
+              : new CompletableFuture<Done>()
+                  .completeOnTimeout(Done.DONE, pause.delay().toMillis(), TimeUnit.MILLISECONDS)
+                  .thenCompose(waited -> poll(ask, progress, pause.next()));
+        };
+    // The callback may block, so it must not run on an actor's thread.
+    return ask.get().thenComposeAsync(onStatus);
   }
 }

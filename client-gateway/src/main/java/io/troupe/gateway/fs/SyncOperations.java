@@ -18,8 +18,19 @@ import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.succession.Memo;
 import java.util.concurrent.CompletionStage;
 
-/** Implements fsync(2) and syncfs(2), which also report the buffered changes that an MRC has refused. */
-record SyncOperations(VolumeId volume, Mrc mrc, PartitionBroadcaster partitions, FileHandleOperations calls, FileFlusher flush, MetadataWriteBack metadataWriteBack, LockFence fence, RefusedChangeReporter refusals) {
+/**
+ * Implements fsync(2) and syncfs(2), which also report the buffered changes that an MRC has
+ * refused.
+ */
+record SyncOperations(
+    VolumeId volume,
+    Mrc mrc,
+    PartitionBroadcaster partitions,
+    FileHandleOperations calls,
+    FileFlusher flush,
+    MetadataWriteBack metadataWriteBack,
+    LockFence fence,
+    RefusedChangeReporter refusals) {
   CompletionStage<Result<Done>> syncFile(long handle, FlushLevel level) {
     Memo memo = mrc.mailbox().memo(); // the fence may continue in a later message
     return fence
@@ -27,17 +38,22 @@ record SyncOperations(VolumeId volume, Mrc mrc, PartitionBroadcaster partitions,
         .thenApply(r -> refusals.fileSynced(handle, r));
   }
 
-CompletionStage<Result<Done>> syncDirectory(long inode) { PartitionId partition = PartitionId.ofInode(volume, inode);
-          var flushed = metadataWriteBack.flushAndSync(partition.number());
-          return then(flushed, isSynced -> isSynced ? done() : mrc.sync(partition))
-              .thenApply(
-                  r ->
-                      flush.takeLoss(new FileId(volume, inode))
-                          ? RefusedChangeTracker.<Done>error(inode)
-                          : r)
-              .thenApply(r -> refusals.inodeSynced(inode, r)); }
+  CompletionStage<Result<Done>> syncDirectory(long inode) {
+    PartitionId partition = PartitionId.ofInode(volume, inode);
+    var flushed = metadataWriteBack.flushAndSync(partition.number());
+    return then(flushed, isSynced -> isSynced ? done() : mrc.sync(partition))
+        .thenApply(
+            r ->
+                flush.takeLoss(new FileId(volume, inode))
+                    ? RefusedChangeTracker.<Done>error(inode)
+                    : r)
+        .thenApply(r -> refusals.inodeSynced(inode, r));
+  }
 
-/** Syncs the metadata after the data, even if that has failed. */
-CompletionStage<Result<Done>> syncVolume() { var data = calls.sync();
-var metadata = data.thenCompose(synced -> map(partitions.askAll(mrc::sync), all -> Done.DONE));
-return both(data, metadata).thenApply(refusals::volumeSynced); } }
+  /** Syncs the metadata after the data, even if that has failed. */
+  CompletionStage<Result<Done>> syncVolume() {
+    var data = calls.sync();
+    var metadata = data.thenCompose(synced -> map(partitions.askAll(mrc::sync), all -> Done.DONE));
+    return both(data, metadata).thenApply(refusals::volumeSynced);
+  }
+}

@@ -40,7 +40,11 @@ import java.time.Clock;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Creates and connects the components of one open volume, so that all their replies and timeouts arrive in its gateway actor. Only that actor may call a component, unless the component's class comment says otherwise. */
+/**
+ * Creates and connects the components of one open volume, so that all their replies and timeouts
+ * arrive in its gateway actor. Only that actor may call a component, unless the component's class
+ * comment says otherwise.
+ */
 final class VolumeComponents {
   final VolumeId volume;
   final ClusterPort cluster;
@@ -74,11 +78,11 @@ final class VolumeComponents {
   final QuotaVoucherClient quotaVoucherClient;
   final DataWriteBack writeBack;
   final WriteJournalRecovery recovery;
-final XattrOperations xattrs;
-final SyncOperations syncs;
+  final XattrOperations xattrs;
+  final SyncOperations syncs;
 
-// The owner of the file system sets these from its own thread.
-volatile Optional<JournalStore> journals = Optional.empty();
+  // The owner of the file system sets these from its own thread.
+  volatile Optional<JournalStore> journals = Optional.empty();
   volatile Optional<BacklogShelf> backlogStore = Optional.empty();
   volatile boolean takesDelegations;
   volatile OpenAuthorizationClient openAuthorizationClient;
@@ -199,29 +203,34 @@ volatile Optional<JournalStore> journals = Optional.empty();
     this.sessionOpensAndLocks =
         new SessionOpensAndLocks(
             volume, opener.openTracker(), speculativeFileOpener, files, locks, fence);
-  this.xattrs = new XattrOperations(volume, cluster, mrc, holder, reads);
-this.syncs = new SyncOperations(volume, mrc, partitionBroadcaster, calls, flush, metadataWriteBack, fence, refusals); }
+    this.xattrs = new XattrOperations(volume, cluster, mrc, holder, reads);
+    this.syncs =
+        new SyncOperations(
+            volume, mrc, partitionBroadcaster, calls, flush, metadataWriteBack, fence, refusals);
+  }
 
-VolumeTakeover takeover() { return new VolumeTakeover(
-            volume,
-            cluster,
-            mrc,
-            timer,
-            holder,
-            partitionBroadcaster,
-            files,
-            opener,
-            flush,
-            locks,
-            fence,
-            metadataWriteBack,
-            refusals,
-            backlogStore,
-            writeBack,
-            recovery,
-            journals); }
+  VolumeTakeover takeover() {
+    return new VolumeTakeover(
+        volume,
+        cluster,
+        mrc,
+        timer,
+        holder,
+        partitionBroadcaster,
+        files,
+        opener,
+        flush,
+        locks,
+        fence,
+        metadataWriteBack,
+        refusals,
+        backlogStore,
+        writeBack,
+        recovery,
+        journals);
+  }
 
-// ---- for components that are created before those that they call
+  // ---- for components that are created before those that they call
 
   private SessionOpensAndLocks sessionState() {
     return sessionOpensAndLocks;
@@ -243,4 +252,7 @@ VolumeTakeover takeover() { return new VolumeTakeover(
     return opener.openTracker().session();
   }
 
-private ClientLocks locks() { return locks; } }
+  private ClientLocks locks() {
+    return locks;
+  }
+}

@@ -57,20 +57,19 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * A volume of the cluster, as a file system of inodes. Every call is a message to the volume's
- * {@link VolumeGatewayActor}, which owns the {@link VolumeComponents}. The owner closes
- * the file system after its last use.
+ * {@link VolumeGatewayActor}, which owns the {@link VolumeComponents}. The owner closes the file
+ * system after its last use.
  */
 public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
-  
 
   /** More changes than an editor makes to save a file. */
   private static final int BURST_THRESHOLD = 8;
 
-private final VolumeId volume;
-private final ClusterPort cluster;
-private final GatewayMailbox gateway;
-private final VolumeComponents parts;
-private final VolumeLifecycle lifecycle;
+  private final VolumeId volume;
+  private final ClusterPort cluster;
+  private final GatewayMailbox gateway;
+  private final VolumeComponents parts;
+  private final VolumeLifecycle lifecycle;
 
   /**
    * Creates a file system without write replay.
@@ -141,20 +140,24 @@ private final VolumeLifecycle lifecycle;
         DelegationClientSetup.random());
   }
 
-VolumeFileSystem(VolumeId volume, ClusterPort cluster, Mrc mrc, StripedIo io, Retry retry, ActorRef<SessionEvent> session, Clock clock, FlushSafetyRules rules, WriteMemoryBudget memory, DelegationClientSetup setup) {
-this.parts = new VolumeComponents(volume, cluster, mrc, io, retry, session, clock, rules, memory, setup);
-this.lifecycle = new VolumeLifecycle(parts);
-this.volume = volume; this.cluster = parts.cluster; this.gateway = parts.gateway; }
-
-
-
-
-
-
-
-
-
-
+  VolumeFileSystem(
+      VolumeId volume,
+      ClusterPort cluster,
+      Mrc mrc,
+      StripedIo io,
+      Retry retry,
+      ActorRef<SessionEvent> session,
+      Clock clock,
+      FlushSafetyRules rules,
+      WriteMemoryBudget memory,
+      DelegationClientSetup setup) {
+    this.parts =
+        new VolumeComponents(volume, cluster, mrc, io, retry, session, clock, rules, memory, setup);
+    this.lifecycle = new VolumeLifecycle(parts);
+    this.volume = volume;
+    this.cluster = parts.cluster;
+    this.gateway = parts.gateway;
+  }
 
   /** Allows a cache to {@linkplain Delegations#takeFor enable delegations}. */
   public void offerDelegations() {
@@ -191,15 +194,15 @@ this.volume = volume; this.cluster = parts.cluster; this.gateway = parts.gateway
 
   @Override
   public Optional<Succession> succession() {
-    return Optional.of(
-        parts.takeover());
+    return Optional.of(parts.takeover());
   }
 
   /**
    * Stores the capabilities that opens return in the cache that the client's reads and writes use.
    */
   public void keepCapabilitiesIn(HeldCapabilities capabilities) {
-    parts.openAuthorizationClient = new OpenAuthorizationClient(volume, cluster, parts.mrc, capabilities);
+    parts.openAuthorizationClient =
+        new OpenAuthorizationClient(volume, cluster, parts.mrc, capabilities);
   }
 
   @Override
@@ -240,7 +243,8 @@ this.volume = volume; this.cluster = parts.cluster; this.gateway = parts.gateway
   public CompletionStage<Result<AuditPage>> audit(int partition, long from) {
     return cluster.view().protocol() < Protocol.GRANTS
         ? VolumeFeatureSwitch.unsupportedByCluster()
-        : parts.mrc.ask(new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
+        : parts.mrc.ask(
+            new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
   }
 
   /** Returns access to the volume's change feeds. */
@@ -264,39 +268,37 @@ this.volume = volume; this.cluster = parts.cluster; this.gateway = parts.gateway
 
   /** Releases all opens and locks at the MRCs. Completes when they have answered, or failed to. */
   public CompletionStage<Result<Done>> endSession() {
-    return gateway.call(
-        lifecycle::endSession);
+    return gateway.call(lifecycle::endSession);
   }
 
   /**
    * Reports everything under a new actor, after a node without durable sessions gave up the old.
    */
   public void continueAs(ActorRef<SessionEvent> next) {
-    gateway.run(
-        () -> lifecycle.continueAs(next));
+    gateway.run(() -> lifecycle.continueAs(next));
   }
 
   /** Whether all opens and locks have been reported to the MRCs. */
   public boolean hasToldOpens() {
-    return gateway.await(() -> parts.opener.openTracker().hasReportedAll() && parts.locks.hasTold());
+    return gateway.await(
+        () -> parts.opener.openTracker().hasReportedAll() && parts.locks.hasTold());
   }
 
   /** Opens nothing more and releases what is open, in the background. Returns at once. */
   @Override
   public void close() {
-    gateway.run(
-        lifecycle::close);
+    gateway.run(lifecycle::close);
   }
 
   /** Whether the volume is closed and has nothing left to send to the cluster. */
   public boolean isDone() {
-    return gateway.await(() -> parts.opener.isDone() && parts.metadataWriteBack.dirtyPartitions().isEmpty());
+    return gateway.await(
+        () -> parts.opener.isDone() && parts.metadataWriteBack.dirtyPartitions().isEmpty());
   }
 
   /** Stops retrying the flushes of released files, and logs the files that remain unflushed. */
   public void giveUp() {
-    gateway.run(
-        lifecycle::giveUp);
+    gateway.run(lifecycle::giveUp);
   }
 
   private <T> CompletionStage<Result<T>> onInode(
@@ -308,8 +310,6 @@ this.volume = volume; this.cluster = parts.cluster; this.gateway = parts.gateway
       long handle, Supplier<CompletionStage<Result<T>>> call) {
     return gateway.call(() -> parts.refusals.onHandle(handle, call));
   }
-
-
 
   // ---- reads of the namespace
 
@@ -329,7 +329,8 @@ this.volume = volume; this.cluster = parts.cluster; this.gateway = parts.gateway
     return gateway.call(
         () -> {
           CompletionStage<Result<DirectoryPage>> page =
-              parts.refusals.onInode(inode, () -> parts.names.readDirectory(inode, afterCookie, maxEntries));
+              parts.refusals.onInode(
+                  inode, () -> parts.names.readDirectory(inode, afterCookie, maxEntries));
           return afterCookie > 0
               ? page
               : page.whenComplete((first, failure) -> parts.prefetch.listed(inode));
@@ -338,25 +339,32 @@ this.volume = volume; this.cluster = parts.cluster; this.gateway = parts.gateway
 
   @Override
   public CompletionStage<Result<byte[]>> readLink(long inode) {
-    return gateway.call(() -> parts.reads.readInode(inode, r -> new VolumeCommand.ReadLink(inode, r)));
+    return gateway.call(
+        () -> parts.reads.readInode(inode, r -> new VolumeCommand.ReadLink(inode, r)));
   }
 
   @Override
-  public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {return gateway.call(() -> parts.xattrs.get(inode, name));}
+  public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {
+    return gateway.call(() -> parts.xattrs.get(inode, name));
+  }
 
   @Override
-  public CompletionStage<Result<List<Name>>> listXattrs(long inode) {return gateway.call(() -> parts.xattrs.list(inode));}
+  public CompletionStage<Result<List<Name>>> listXattrs(long inode) {
+    return gateway.call(() -> parts.xattrs.list(inode));
+  }
 
   // ---- changes of the namespace
 
   @Override
   public CompletionStage<Result<Done>> setXattr(
-      long inode, Name name, byte[] value, XattrMode mode) {return gateway.call(() -> parts.xattrs.set(inode, name, value, mode));}
-
-  
+      long inode, Name name, byte[] value, XattrMode mode) {
+    return gateway.call(() -> parts.xattrs.set(inode, name, value, mode));
+  }
 
   @Override
-  public CompletionStage<Result<Done>> removeXattr(long inode, Name name) {return gateway.call(() -> parts.xattrs.remove(inode, name));}
+  public CompletionStage<Result<Done>> removeXattr(long inode, Name name) {
+    return gateway.call(() -> parts.xattrs.remove(inode, name));
+  }
 
   @Override
   public CompletionStage<Result<Attributes>> makeNode(
@@ -378,13 +386,16 @@ this.volume = volume; this.cluster = parts.cluster; this.gateway = parts.gateway
 
   @Override
   public CompletionStage<Result<Attributes>> link(long inode, long newParent, Name newName) {
-    return gateway.call(() -> parts.attributes.overlaid(() -> parts.changes.link(inode, newParent, newName)));
+    return gateway.call(
+        () -> parts.attributes.overlaid(() -> parts.changes.link(inode, newParent, newName)));
   }
 
   @Override
   public CompletionStage<Result<Done>> unlink(long parent, Name name) {
-// The MRC deletes a closed file faster.
-return gateway.call(() -> parts.changes.unlink(parent, name, () -> parts.opener.flushCloses(parent)));}
+    // The MRC deletes a closed file faster.
+    return gateway.call(
+        () -> parts.changes.unlink(parent, name, () -> parts.opener.flushCloses(parent)));
+  }
 
   @Override
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
@@ -430,7 +441,8 @@ return gateway.call(() -> parts.changes.unlink(parent, name, () -> parts.opener.
    */
   public CompletionStage<Result<ReplicasStatus>> setReplicas(long inode, int copies) {
     return gateway.call(
-        () -> parts.mrc.ask(new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r)));
+        () ->
+            parts.mrc.ask(new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r)));
   }
 
   /**
@@ -487,11 +499,8 @@ return gateway.call(() -> parts.changes.unlink(parent, name, () -> parts.opener.
 
   @Override
   public CompletionStage<Result<Done>> release(long handle) {
-    return gateway.call(
-        () -> lifecycle.release(handle));
+    return gateway.call(() -> lifecycle.release(handle));
   }
-
-  
 
   @Override
   public ClientLocks locks() {
@@ -500,29 +509,45 @@ return gateway.call(() -> parts.changes.unlink(parent, name, () -> parts.opener.
 
   /** Handles a notification from the cluster. */
   public void heard(SessionEvent event) {
-    gateway.run(
-        () -> lifecycle.onEvent(event));
+    gateway.run(() -> lifecycle.onEvent(event));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
     Memo memo = Memo.ofCall();
     return onInode(
-        inode, () -> parts.fence.guardInode(inode, () -> parts.opener.truncate(inode, sizeBytes, memo)));
+        inode,
+        () -> parts.fence.guardInode(inode, () -> parts.opener.truncate(inode, sizeBytes, memo)));
   }
 
   // ---- file data
 
-private <T> CompletionStage<Result<T>> onRevalidated(long handle, Supplier<CompletionStage<Result<T>>> call) { return onHandle(handle, () -> parts.coherence.afterRevalidation(handle, call)); }
+  private <T> CompletionStage<Result<T>> onRevalidated(
+      long handle, Supplier<CompletionStage<Result<T>>> call) {
+    return onHandle(handle, () -> parts.coherence.afterRevalidation(handle, call));
+  }
 
-private <T> CompletionStage<Result<T>> onWrite(long handle, Supplier<CompletionStage<Result<T>>> call) { return onHandle(handle, () -> parts.coherence.coherentWrite(handle, call)); }
+  private <T> CompletionStage<Result<T>> onWrite(
+      long handle, Supplier<CompletionStage<Result<T>>> call) {
+    return onHandle(handle, () -> parts.coherence.coherentWrite(handle, call));
+  }
 
-private <T> CompletionStage<Result<T>> onExtend(long handle, Supplier<CompletionStage<Result<T>>> call) { return onHandle(handle, () -> parts.coherence.thenReportSize(handle, parts.coherence.afterRevalidation(handle, call))); }
+  private <T> CompletionStage<Result<T>> onExtend(
+      long handle, Supplier<CompletionStage<Result<T>>> call) {
+    return onHandle(
+        handle,
+        () ->
+            parts.coherence.thenReportSize(
+                handle, parts.coherence.afterRevalidation(handle, call)));
+  }
 
   @Override
   public CompletionStage<Result<Integer>> read(
-      long handle, long offset, MemorySegment destination) {Supplier<CompletionStage<Result<Integer>>> fromOsds = () -> parts.calls.read(handle, offset, destination);
-return onRevalidated(handle, () -> parts.prefetch.read(handle, offset, destination, fromOsds));}
+      long handle, long offset, MemorySegment destination) {
+    Supplier<CompletionStage<Result<Integer>>> fromOsds =
+        () -> parts.calls.read(handle, offset, destination);
+    return onRevalidated(handle, () -> parts.prefetch.read(handle, offset, destination, fromOsds));
+  }
 
   @Override
   public Optional<MemorySegment> prefetched(long handle) {
@@ -531,20 +556,29 @@ return onRevalidated(handle, () -> parts.prefetch.read(handle, offset, destinati
 
   @Override
   public CompletionStage<Result<Integer>> write(
-      long handle, long offset, MemorySegment source, boolean clearPrivileges) {return onWrite(handle, () -> parts.calls.write(handle, offset, source, clearPrivileges, true));}
+      long handle, long offset, MemorySegment source, boolean clearPrivileges) {
+    return onWrite(handle, () -> parts.calls.write(handle, offset, source, clearPrivileges, true));
+  }
 
   @Override
   public CompletionStage<Result<Integer>> writeThrough(
-      long handle, long offset, MemorySegment source, boolean clearPrivileges) {return onWrite(handle, () -> parts.calls.write(handle, offset, source, clearPrivileges, false));}
+      long handle, long offset, MemorySegment source, boolean clearPrivileges) {
+    return onWrite(handle, () -> parts.calls.write(handle, offset, source, clearPrivileges, false));
+  }
 
   @Override
   public CompletionStage<Result<Long>> append(
-      long handle, MemorySegment source, boolean clearPrivileges) {Memo memo = Memo.ofCall();
-return onExtend(handle, () -> parts.calls.append(handle, source, clearPrivileges, memo));}
+      long handle, MemorySegment source, boolean clearPrivileges) {
+    Memo memo = Memo.ofCall();
+    return onExtend(handle, () -> parts.calls.append(handle, source, clearPrivileges, memo));
+  }
 
   @Override
   public CompletionStage<Result<Done>> allocate(
-      long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges) {return onExtend(handle, () -> parts.calls.allocate(handle, offset, length, keepsSize, clearPrivileges));}
+      long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges) {
+    return onExtend(
+        handle, () -> parts.calls.allocate(handle, offset, length, keepsSize, clearPrivileges));
+  }
 
   @Override
   public CompletionStage<Result<Done>> punch(
@@ -561,11 +595,18 @@ return onExtend(handle, () -> parts.calls.append(handle, source, clearPrivileges
   @Override
   public CompletionStage<Result<Long>> copy(
       long from, long fromOffset, long to, long toOffset, long length) {
-// An OSD's copy has no deadline within the lease, so the caller copies a locked file itself.
-return gateway.call(() -> parts.fence.applies(from) || parts.fence.applies(to) ? failed(Errno.EOPNOTSUPP) : parts.copies.copy(from, fromOffset, to, toOffset, length));}
+    // An OSD's copy has no deadline within the lease, so the caller copies a locked file itself.
+    return gateway.call(
+        () ->
+            parts.fence.applies(from) || parts.fence.applies(to)
+                ? failed(Errno.EOPNOTSUPP)
+                : parts.copies.copy(from, fromOffset, to, toOffset, length));
+  }
 
   @Override
-  public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {return onRevalidated(handle, () -> parts.calls.seek(handle, offset, hole));}
+  public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
+    return onRevalidated(handle, () -> parts.calls.seek(handle, offset, hole));
+  }
 
   @Override
   public CompletionStage<Result<Long>> allocatedBytes(Attributes file) {
@@ -581,7 +622,8 @@ return gateway.call(() -> parts.fence.applies(from) || parts.fence.applies(to) ?
 
   @Override
   public CompletionStage<Result<Done>> flush(long handle) {
-    return gateway.call(() -> parts.calls.flush(handle).thenApply(r -> parts.refusals.closed(handle, r)));
+    return gateway.call(
+        () -> parts.calls.flush(handle).thenApply(r -> parts.refusals.closed(handle, r)));
   }
 
   @Override
@@ -594,13 +636,15 @@ return gateway.call(() -> parts.fence.applies(from) || parts.fence.applies(to) ?
     return gateway.call(() -> parts.syncs.syncFile(handle, FlushLevel.DATASYNC));
   }
 
-
+  @Override
+  public CompletionStage<Result<Done>> fsyncDirectory(long inode) {
+    return gateway.call(() -> parts.syncs.syncDirectory(inode));
+  }
 
   @Override
-  public CompletionStage<Result<Done>> fsyncDirectory(long inode) {return gateway.call(() -> parts.syncs.syncDirectory(inode));}
-
-  @Override
-  public CompletionStage<Result<Done>> sync() {return gateway.call(parts.syncs::syncVolume);}
+  public CompletionStage<Result<Done>> sync() {
+    return gateway.call(parts.syncs::syncVolume);
+  }
 
   /**
    * Does the periodic work; to be called about once a second. It completes the pending syncs of
@@ -608,8 +652,7 @@ return gateway.call(() -> parts.fence.applies(from) || parts.fence.applies(to) ?
    * the opens to a restarted MRC.
    */
   public void report() {
-    gateway.run(
-        lifecycle::tick);
+    gateway.run(lifecycle::tick);
   }
 
   // ---- about the volume
@@ -621,7 +664,8 @@ return gateway.call(() -> parts.fence.applies(from) || parts.fence.applies(to) ?
 
   @Override
   public CompletionStage<Result<VolumeStatistics>> statistics(long inode) {
-    return gateway.call(() -> parts.volumeUsageCollector.statistics(() -> parts.attributes.get(inode)));
+    return gateway.call(
+        () -> parts.volumeUsageCollector.statistics(() -> parts.attributes.get(inode)));
   }
 
   @Override

@@ -29,8 +29,6 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
   /** The first delay is about the time in which an OSD carries a few requests out. */
   private static final Backoff BACKOFF = Backoff.ofMillis(2, 250);
 
-  
-
   /** Creates a policy that eventually gives up. */
   public Retry(Timer timer, Duration limit, Duration totalLimit) {
     this(timer, limit, totalLimit, false);

@@ -40,12 +40,8 @@ public final class ClientLocks {
   /** A program that has just closed a locked file may still be releasing its lock. */
   private static final Duration CONFLICT_GRACE = Duration.ofMillis(5);
 
-  /**
-   * Applies if the MRC does not reply, or does not know all clients' locks yet. 
-   */
+  /** Applies if the MRC does not reply, or does not know all clients' locks yet. */
   private static final Backoff BACKOFF = Backoff.ofMillis(20, 640);
-
-  
 
   /** Allows for the eviction of a dead client, and for the grace period of a restarted MRC. */
   private static final long TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();

@@ -407,8 +407,6 @@ public final class Mrc {
             });
   }
 
-  
-
   /** Sends a change to a File. It takes effect once, even if another process retries it. */
   public <T> CompletionStage<Result<T>> once(
       FileId file, Memo memo, BiFunction<Attempt, ActorRef<Result<T>>, FileCommand> command) {
