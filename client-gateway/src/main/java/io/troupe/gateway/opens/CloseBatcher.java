@@ -11,7 +11,7 @@ import java.util.Map;
 /**
  * Sends closes to the MRC in batches. No caller waits for them, and single requests would delay
  * more urgent ones. The only cost is that deleting a file with a pending close takes a slower path.
- * Thread-safe.
+ * Confined to the gateway actor.
  */
 public final class CloseBatcher {
   /** A partition's batch is sent at once when it reaches this size. */
@@ -36,12 +36,9 @@ public final class CloseBatcher {
 
   /** Queues the close of one open. */
   public void add(PartitionId partition, long inode) {
-    int n;
-    synchronized (this) {
-      List<Long> inodes = waiting.computeIfAbsent(partition, p -> new ArrayList<>());
-      inodes.add(inode);
-      n = inodes.size();
-    }
+    List<Long> inodes = waiting.computeIfAbsent(partition, p -> new ArrayList<>());
+    inodes.add(inode);
+    int n = inodes.size();
     if (n >= MAX_WAITING) {
       send(partition);
     } else if (n == 1) {
@@ -51,24 +48,17 @@ public final class CloseBatcher {
 
   /** Sends the partition's queued closes now, ahead of a request that depends on them. */
   public void send(PartitionId partition) {
-    List<Long> inodes;
-    synchronized (this) {
-      inodes = waiting.remove(partition);
-    }
+    List<Long> inodes = waiting.remove(partition);
     if (inodes != null) {
       sender.send(partition, inodes);
     }
   }
 
   public void sendAll() {
-    List<PartitionId> partitions;
-    synchronized (this) {
-      partitions = List.copyOf(waiting.keySet());
-    }
-    partitions.forEach(this::send);
+    List.copyOf(waiting.keySet()).forEach(this::send);
   }
 
-  public synchronized boolean isEmpty() {
+  public boolean isEmpty() {
     return waiting.isEmpty();
   }
 }

@@ -1,5 +1,12 @@
 package io.troupe.gateway.opens;
 
+import static io.troupe.actors.access.AsyncResults.allOf;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.access.AsyncResults.recover;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -17,6 +24,7 @@ import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.backlog.BacklogOpenTracker;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
+import io.troupe.gateway.backlog.MetadataChangeRouter.CreateOutcome;
 import io.troupe.gateway.backlog.MetadataWriteBack;
 import io.troupe.gateway.content.FileFlusher;
 import io.troupe.gateway.content.OpenFileIo;
@@ -49,7 +57,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Opens, creates and truncates files. Each open that the MRC has counted either becomes a handle or
- * is closed again. Thread-safe.
+ * is closed again. Confined to the gateway actor.
  */
 public final class FileOpener implements BacklogOpenTracker {
   /** A new handle, and the file's attributes as this client must see them. */
@@ -65,7 +73,7 @@ public final class FileOpener implements BacklogOpenTracker {
   private final CloseBatcher closeBatcher;
   private final TruncateClient truncateClient;
   private final MetadataChangeRouter changes;
-  private volatile boolean closed;
+  private boolean closed;
 
   /** Creates an opener. With backlogs, it may create files locally. */
   public FileOpener(
@@ -124,11 +132,6 @@ public final class FileOpener implements BacklogOpenTracker {
     return PartitionId.ofInode(volume, inode);
   }
 
-  public CompletionStage<Result<Opened>> create(
-      long parent, Name name, int mode, Caller caller, boolean exclusive, boolean truncate) {
-    return create(parent, name, mode, caller, exclusive, truncate, Memo.NONE);
-  }
-
   /** Creates a file for a request that may be resent after a takeover. */
   public CompletionStage<Result<Opened>> create(
       long parent,
@@ -140,29 +143,17 @@ public final class FileOpener implements BacklogOpenTracker {
       Memo memo) {
     return trackOpen(
         since ->
-            changes
-                .create(parent, name, mode, caller, memo)
-                .thenCompose(
-                    result ->
-                        result
-                                instanceof
-                                Result.Ok<MetadataChangeRouter.CreateOutcome>(
-                                    MetadataChangeRouter.CreateOutcome createOutcome)
-                            ? switch (createOutcome) {
-                              case MetadataChangeRouter.CreateOutcome.Buffered(
-                                      FileDescription file) ->
-                                  toHandle(file, since);
-                              case MetadataChangeRouter.CreateOutcome.AlreadyApplied(long inode) ->
-                                  open(inode, false);
-                              case MetadataChangeRouter.CreateOutcome.NotBuffered not ->
-                                  memo.before().isEmpty()
-                                      ? createAtMrc(
-                                          parent, name, mode, caller, exclusive, truncate, memo,
-                                          since)
-                                      : createResent(
-                                          parent, name, mode, caller, exclusive, truncate, memo);
-                            }
-                            : failed(result)));
+            then(
+                changes.create(parent, name, mode, caller, memo),
+                outcome ->
+                    switch (outcome) {
+                      case CreateOutcome.Buffered(FileDescription file) -> toHandle(file, since);
+                      case CreateOutcome.AlreadyApplied(long inode) -> open(inode, false);
+                      case CreateOutcome.NotBuffered _ when memo.before().isPresent() ->
+                          createResent(parent, name, mode, caller, exclusive, truncate, memo);
+                      case CreateOutcome.NotBuffered _ ->
+                          createAtMrc(parent, name, mode, caller, exclusive, truncate, memo, since);
+                    }));
   }
 
   private CompletionStage<Result<Opened>> createResent(
@@ -181,15 +172,9 @@ public final class FileOpener implements BacklogOpenTracker {
             r ->
                 new VolumeCommand.CreateFile(
                     parent, name, mode, caller, exclusive, Optional.empty(), r));
-    return made.thenCompose(
-        result ->
-            switch (result) {
-              case Result.Ok<CreatedFile>(CreatedFile f) ->
-                  open(f.file().attributes().inode(), truncate);
-              case Result.Failed<CreatedFile> f when f.errno() == Errno.EXDEV ->
-                  openInOtherPartition(parent, name, mode, caller, truncate);
-              case Result.Failed<CreatedFile> f -> failed(f);
-            });
+    var opened = then(made, created -> open(created.file().attributes().inode(), truncate));
+    return recover(
+        opened, Errno.EXDEV, f -> openInOtherPartition(parent, name, mode, caller, truncate));
   }
 
   public CompletionStage<Result<Opened>> open(long inode, boolean truncate) {
@@ -234,9 +219,8 @@ public final class FileOpener implements BacklogOpenTracker {
 
   /** Truncates a file, which need not be open. */
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes, Memo memo) {
-    return truncateClient
-        .truncate(new FileId(volume, inode), sizeBytes, memo)
-        .thenApply(r -> r.map(this::applyTruncate));
+    return map(
+        truncateClient.truncate(new FileId(volume, inode), sizeBytes, memo), this::applyTruncate);
   }
 
   private Attributes applyTruncate(FileDescription d) {
@@ -276,12 +260,12 @@ public final class FileOpener implements BacklogOpenTracker {
     return counted(pendingOpen, s, CreatedFile::file)
         .thenCompose(
             result -> {
-              if (result instanceof Result.Failed<CreatedFile> f && f.errno() == Errno.EXDEV) {
-                return openInOtherPartition(parent, name, mode, caller, truncate);
+              if (result instanceof Result.Failed<CreatedFile> f) {
+                return f.errno() == Errno.EXDEV
+                    ? openInOtherPartition(parent, name, mode, caller, truncate)
+                    : CompletableFuture.completedFuture(f.as());
               }
-              if (!(result instanceof Result.Ok<CreatedFile>(CreatedFile created))) {
-                return failed(result);
-              }
+              CreatedFile created = result.orThrow();
               if (created.created()) {
                 clock.onReply(asked, created.file().attributes().ctime());
               }
@@ -302,26 +286,13 @@ public final class FileOpener implements BacklogOpenTracker {
       long parent, Name name, int mode, Caller caller, boolean truncate) {
     CompletionStage<Result<Attributes>> lookup =
         mrc.read(partitionOf(parent), r -> new VolumeCommand.Lookup(parent, name, r));
-    return lookup
-        .thenCompose(
-            found ->
-                found instanceof Result.Ok<Attributes>(Attributes a)
-                    ? open(a.inode(), truncate)
-                    : failed(found))
-        .thenCompose(
-            opened ->
-                opened instanceof Result.Failed<Opened> f && f.errno() == Errno.ENOENT
-                    ? create(parent, name, mode, caller, false, truncate)
-                    : CompletableFuture.completedFuture(opened));
+    var opened = then(lookup, found -> open(found.inode(), truncate));
+    return recover(
+        opened, Errno.ENOENT, f -> create(parent, name, mode, caller, false, truncate, Memo.NONE));
   }
 
   private CompletionStage<Result<Opened>> openWithoutTruncate(long inode, long since) {
-    return openAtMrc(inode)
-        .thenCompose(
-            result ->
-                result instanceof Result.Ok<FileDescription>(FileDescription d)
-                    ? toHandle(d, since)
-                    : failed(result));
+    return then(openAtMrc(inode), d -> toHandle(d, since));
   }
 
   /** Sends the open and the truncate in parallel, since they are independent. */
@@ -331,9 +302,9 @@ public final class FileOpener implements BacklogOpenTracker {
         truncateClient.truncate(new FileId(volume, inode), 0, Memo.NONE);
     return open.thenCompose(
         result ->
-            result instanceof Result.Ok<FileDescription>
-                ? toHandleOrClose(inode, truncated, since)
-                : truncated.thenCompose(done -> failed(result)));
+            result instanceof Result.Failed<FileDescription> f
+                ? truncated.thenApply(done -> f.<Opened>as())
+                : toHandleOrClose(inode, truncated, since));
   }
 
   private CompletionStage<Result<FileDescription>> openAtMrc(long inode) {
@@ -371,21 +342,20 @@ public final class FileOpener implements BacklogOpenTracker {
       long inode, CompletionStage<Result<FileDescription>> described, long since) {
     return described.thenCompose(
         result -> {
-          if (result instanceof Result.Ok<FileDescription>(FileDescription d)) {
-            return toHandle(d, since);
+          if (result instanceof Result.Failed<FileDescription> f) {
+            closeAtMrc(inode);
+            return CompletableFuture.completedFuture(f.as());
           }
-          closeAtMrc(inode);
-          return failed(result);
+          return toHandle(result.orThrow(), since);
         });
   }
 
   private CompletionStage<Result<Opened>> toHandle(FileDescription d, long since) {
     long inode = d.attributes().inode();
     if (d.xlocs().isEmpty()) {
-      return CompletableFuture.completedFuture(
-          Result.failed(
-              d.attributes().isDirectory() ? Errno.EISDIR : Errno.EINVAL,
-              "inode " + inode + " is not a regular file"));
+      return failed(
+          d.attributes().isDirectory() ? Errno.EISDIR : Errno.EINVAL,
+          "inode " + inode + " is not a regular file");
     }
     OptionalLong handle = openFileTable.add(new FileId(volume, inode), d, since);
     if (handle.isEmpty()) {
@@ -397,11 +367,9 @@ public final class FileOpener implements BacklogOpenTracker {
     }
     if (closed || open == null) { // closing the volume may have released the handle already
       var unused = release(handle.getAsLong());
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EIO, "volume " + volume + " was closed"));
+      return failed(Errno.EIO, "volume " + volume + " was closed");
     }
-    return CompletableFuture.completedFuture(
-        Result.ok(new Opened(handle.getAsLong(), openFileTable.overlay(d.attributes()))));
+    return ok(new Opened(handle.getAsLong(), openFileTable.overlay(d.attributes())));
   }
 
   private CompletionStage<Result<FileDescription>> describeAtMrc(long inode) {
@@ -445,11 +413,10 @@ public final class FileOpener implements BacklogOpenTracker {
   private CompletionStage<Result<Boolean>> claimLocksNow(long inode, long number) {
     PartitionId partition = partitionOf(inode);
     if (opens.hasLockClaim(partition, inode)) {
-      return CompletableFuture.completedFuture(Result.ok(false));
+      return ok(false);
     }
     if (openFileTable.ofInode(inode) == null) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EBADF, "inode " + inode + " is not open"));
+      return failed(Errno.EBADF, "inode " + inode + " is not open");
     }
     OpenCountStateMachine.ClaimContext claimContext = opens.beginLockClaim(partition, inode);
     CompletionStage<Result<Done>> claimed =
@@ -502,7 +469,7 @@ public final class FileOpener implements BacklogOpenTracker {
             }
           }
         });
-    return FileFlusher.allOf(drained);
+    return allOf(drained);
   }
 
   @Override
@@ -524,10 +491,5 @@ public final class FileOpener implements BacklogOpenTracker {
   /** Sends the pending closes of the inode's partition, ahead of a request that depends on them. */
   public void flushCloses(long inode) {
     closeBatcher.send(partitionOf(inode));
-  }
-
-  private static <T> CompletionStage<Result<T>> failed(Result<?> r) {
-    return CompletableFuture.completedFuture(
-        r instanceof Result.Failed<?> f ? f.as() : Result.failed(Errno.EIO, "unexpected " + r));
   }
 }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the MRCs' counts of this client's opens correct. A Volume holds them in memory, so they are
  * reported again after it restarts or fails over. {@link OpenCountStateMachine} has the protocol.
- * Thread-safe.
+ * Confined to the gateway actor, except for {@link #session()} and {@link #leases()}.
  */
 public final class OpenCountReporter {
   private static final Logger LOG = LoggerFactory.getLogger(OpenCountReporter.class);
@@ -45,7 +45,7 @@ public final class OpenCountReporter {
   private final Function<PartitionId, CompletionStage<Result<Incarnation>>> incarnations;
   private volatile ActorRef<SessionEvent> session;
   private final Map<PartitionId, OpenCountStateMachine> partitions = new HashMap<>();
-  private volatile Runnable restartListener = () -> {};
+  private Runnable restartListener = () -> {};
 
   /**
    * Creates the reporter for a session without opens.
@@ -78,10 +78,8 @@ public final class OpenCountReporter {
    * Moves all opens to a new session and reports them again. The old session's counts end with it.
    */
   public void continueAs(ActorRef<SessionEvent> next) {
-    synchronized (this) {
-      session = next;
-      partitions.values().forEach(OpenCountStateMachine::resetSession);
-    }
+    session = next;
+    partitions.values().forEach(OpenCountStateMachine::resetSession);
     tick();
   }
 
@@ -90,47 +88,43 @@ public final class OpenCountReporter {
   }
 
   /** Distrusts all claims in a partition until {@link #report}, and returns their files. */
-  public synchronized List<Long> suspend(PartitionId partition) {
+  public List<Long> suspend(PartitionId partition) {
     stateOf(partition).resetSession();
     return stateOf(partition).claimed();
   }
 
   /** The MRC has revoked this client's claim on a file. */
-  public synchronized void revoked(PartitionId partition, long inode) {
+  public void revoked(PartitionId partition, long inode) {
     stateOf(partition).revoked(inode);
   }
 
   /** Takes over the previous process's claim on an open file. */
   public void inheritClaim(PartitionId partition, long inode) {
-    synchronized (this) {
-      stateOf(partition).inheritClaim(inode);
-    }
+    stateOf(partition).inheritClaim(inode);
     reportNextPage(partition);
   }
 
   /** Reports all opens and locks in a partition again. */
   public void report(PartitionId partition, Incarnation now) {
-    synchronized (this) {
-      stateOf(partition).resetSession();
-      stateOf(partition).onIncarnation(now);
-    }
+    stateOf(partition).resetSession();
+    stateOf(partition).onIncarnation(now);
     restartListener.run();
     reportNextPage(partition);
   }
 
   /** Whether the partition has acknowledged all opens and claims. */
-  public synchronized boolean hasReported(PartitionId partition) {
+  public boolean hasReported(PartitionId partition) {
     return stateOf(partition).hasReported();
   }
 
   /** Returns the last known incarnation of the partition's Volume. */
-  public synchronized Optional<Incarnation> incarnation(PartitionId partition) {
+  public Optional<Incarnation> incarnation(PartitionId partition) {
     OpenCountStateMachine p = partitions.get(partition);
     return p == null ? Optional.empty() : p.incarnation();
   }
 
   /** Whether the MRC has confirmed that this client may grant the file's locks locally. */
-  public synchronized boolean hasLockClaim(PartitionId partition, long inode) {
+  public boolean hasLockClaim(PartitionId partition, long inode) {
     OpenCountStateMachine p = partitions.get(partition);
     return p != null && p.hasLockClaim(inode);
   }
@@ -139,25 +133,24 @@ public final class OpenCountReporter {
    * Registers a lock claim on an open file before it is sent. Pass the result to {@link
    * #onLockClaimReply}.
    */
-  synchronized OpenCountStateMachine.ClaimContext beginLockClaim(
-      PartitionId partition, long inode) {
+  OpenCountStateMachine.ClaimContext beginLockClaim(PartitionId partition, long inode) {
     return stateOf(partition).beginLockClaim(inode);
   }
 
   /** Whether the MRC has still to answer a close of the file. */
-  synchronized boolean isClosing(PartitionId partition, long inode) {
+  boolean isClosing(PartitionId partition, long inode) {
     return stateOf(partition).isClosing(inode);
   }
 
   /** Whether a repeated close may still take a newer open of the file away, and its locks. */
-  public synchronized boolean hasStrayClose(PartitionId partition, long inode) {
+  public boolean hasStrayClose(PartitionId partition, long inode) {
     return stateOf(partition).hasStrayClose(inode);
   }
 
   /**
    * Drops the claim because other clients lock the file too. The MRC grants its locks from now on.
    */
-  public synchronized void dropLockClaim(PartitionId partition, long inode) {
+  public void dropLockClaim(PartitionId partition, long inode) {
     OpenCountStateMachine p = partitions.get(partition);
     if (p != null) {
       p.dropLockClaim(inode);
@@ -165,7 +158,7 @@ public final class OpenCountReporter {
   }
 
   /** Handles the reply to a lock claim; returns false if the claim must be sent again. */
-  synchronized boolean onLockClaimReply(
+  boolean onLockClaimReply(
       PartitionId partition,
       long inode,
       Result<Done> answer,
@@ -176,19 +169,15 @@ public final class OpenCountReporter {
   }
 
   /** Whether all opens have been reported to the MRCs. */
-  public synchronized boolean hasReportedAll() {
+  public boolean hasReportedAll() {
     return partitions.values().stream().allMatch(OpenCountStateMachine::isReportComplete);
   }
 
   /** Registers an open before it is sent. The first one also fetches the incarnation. */
   public PendingOpen beginOpen(PartitionId partition, OptionalLong inode) {
-    OpenCountStateMachine.PendingOpen pendingOpen;
-    boolean shouldPoll;
-    synchronized (this) {
-      OpenCountStateMachine p = stateOf(partition);
-      pendingOpen = p.begin(inode);
-      shouldPoll = (p.isUnknown() || leases.isIdle(partition)) && p.beginPoll();
-    }
+    OpenCountStateMachine p = stateOf(partition);
+    OpenCountStateMachine.PendingOpen pendingOpen = p.begin(inode);
+    boolean shouldPoll = (p.isUnknown() || leases.isIdle(partition)) && p.beginPoll();
     if (shouldPoll) {
       checkIncarnation(partition);
     }
@@ -197,28 +186,22 @@ public final class OpenCountReporter {
 
   /** Records a successful open. */
   public void opened(PendingOpen o, long inode) {
-    synchronized (this) {
-      stateOf(o.partition).opened(o.pendingOpen, inode);
-    }
+    stateOf(o.partition).opened(o.pendingOpen, inode);
     reportNextPage(o.partition);
   }
 
   /** Records a failed open. */
-  public synchronized void failed(PendingOpen o) {
+  public void failed(PendingOpen o) {
     stateOf(o.partition).failed(o.pendingOpen);
   }
 
   /** Closes one open for each occurrence of an inode in the list. */
   public void close(PartitionId partition, List<Long> inodes) {
-    Optional<OpenCountStateMachine.CloseBatch> now;
-    synchronized (this) {
-      now = stateOf(partition).close(inodes);
-    }
-    send(partition, now);
+    send(partition, stateOf(partition).close(inodes));
   }
 
   /** Whether all closes were sent. */
-  public synchronized boolean isIdle() {
+  public boolean isIdle() {
     return partitions.values().stream().noneMatch(OpenCountStateMachine::hasQueuedCloses);
   }
 
@@ -227,18 +210,9 @@ public final class OpenCountReporter {
    * second.
    */
   public void tick() {
-    List<PartitionId> all;
-    synchronized (this) {
-      all = List.copyOf(partitions.keySet());
-    }
-    for (PartitionId partition : all) {
-      boolean shouldPoll;
-      List<OpenCountStateMachine.CloseBatch> resends;
-      synchronized (this) {
-        shouldPoll = stateOf(partition).beginPoll();
-        resends = stateOf(partition).takeResends();
-      }
-      resends.forEach(closeBatch -> send(partition, closeBatch));
+    for (PartitionId partition : List.copyOf(partitions.keySet())) {
+      boolean shouldPoll = stateOf(partition).beginPoll();
+      stateOf(partition).takeResends().forEach(closeBatch -> send(partition, closeBatch));
       if (shouldPoll) {
         checkIncarnation(partition);
       }
@@ -268,16 +242,14 @@ public final class OpenCountReporter {
     BackgroundTaskGuard.ask(() -> poll(partition))
         .thenAccept(
             result -> {
-              Optional<OpenCountStateMachine.CloseBatch> closes;
               boolean hasRestarted = false;
-              synchronized (this) {
-                if (result instanceof Result.Ok<Incarnation>(Incarnation now)) {
-                  hasRestarted = stateOf(partition).onIncarnation(now);
-                } else {
-                  stateOf(partition).onPollFailed();
-                }
-                closes = stateOf(partition).close(List.of());
+              if (result instanceof Result.Ok<Incarnation>(Incarnation now)) {
+                hasRestarted = stateOf(partition).onIncarnation(now);
+              } else {
+                stateOf(partition).onPollFailed();
               }
+              Optional<OpenCountStateMachine.CloseBatch> closes =
+                  stateOf(partition).close(List.of());
               reportNextPage(partition);
               send(partition, closes);
               if (hasRestarted) {
@@ -287,12 +259,8 @@ public final class OpenCountReporter {
   }
 
   private void reportNextPage(PartitionId partition) {
-    Optional<OpenCountStateMachine.Page> next;
-    long epoch;
-    synchronized (this) {
-      epoch = leases.epoch(partition);
-      next = stateOf(partition).nextPage();
-    }
+    long epoch = leases.epoch(partition);
+    Optional<OpenCountStateMachine.Page> next = stateOf(partition).nextPage();
     if (next.isEmpty()) {
       return;
     }
@@ -307,11 +275,7 @@ public final class OpenCountReporter {
         result -> {
           if (result instanceof Result.Ok<Done>) {
             LOG.debug("partition={} event=told files={}", partition, page.files().size());
-            Optional<OpenCountStateMachine.CloseBatch> closes;
-            synchronized (this) {
-              closes = stateOf(partition).onReported(page);
-            }
-            send(partition, closes);
+            send(partition, stateOf(partition).onReported(page));
             reportNextPage(partition);
           } else {
             onReportFailed(partition, page, result);
@@ -320,7 +284,7 @@ public final class OpenCountReporter {
   }
 
   /** The next tick tries again. */
-  private synchronized void onReportFailed(
+  private void onReportFailed(
       PartitionId partition, OpenCountStateMachine.Page page, Result<Done> result) {
     if (result instanceof Result.Failed<Done> f && f.errno() == Errno.ESTALE) {
       stateOf(partition).onReportStale(page);
@@ -344,14 +308,12 @@ public final class OpenCountReporter {
     s.thenAccept(
         result -> {
           Optional<OpenCountStateMachine.CloseBatch> next = Optional.empty();
-          synchronized (this) {
-            if (result instanceof Result.Ok<Done>) {
-              next = stateOf(partition).onClosed(closes);
-            } else if (result instanceof Result.Failed<Done> f && f.errno() == Errno.ESTALE) {
-              stateOf(partition).onCloseStale(closes);
-            } else {
-              stateOf(partition).onCloseFailed(closes);
-            }
+          if (result instanceof Result.Ok<Done>) {
+            next = stateOf(partition).onClosed(closes);
+          } else if (result instanceof Result.Failed<Done> f && f.errno() == Errno.ESTALE) {
+            stateOf(partition).onCloseStale(closes);
+          } else {
+            stateOf(partition).onCloseFailed(closes);
           }
           reportNextPage(partition);
           send(partition, next);

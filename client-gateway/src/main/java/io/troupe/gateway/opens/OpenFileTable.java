@@ -18,8 +18,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -29,7 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * This client's open files, by handle and by inode. A file that is released before it is fully
- * flushed stays for a while, so that the flush can be retried. Thread-safe.
+ * flushed stays for a while, so that the flush can be retried. Only the gateway actor changes the
+ * table. The maps are concurrent because FUSE and NIO threads call {@link #ofHandle}, {@link
+ * #ofInode} and {@link #overlay}.
  */
 public final class OpenFileTable {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFileTable.class);
@@ -44,10 +44,10 @@ public final class OpenFileTable {
     final OpenInode file;
 
     /** The number of the file's losses that have been reported through this handle. */
-    volatile int reportedLosses;
+    int reportedLosses;
 
     /** Like {@link #reportedLosses}, but updated only once the reply has left this process. */
-    volatile int deliveredLosses;
+    int deliveredLosses;
 
     Handle(OpenInode file) {
       this.file = file;
@@ -60,8 +60,8 @@ public final class OpenFileTable {
   private final GatewayMailbox mailbox;
   private final Map<Long, OpenInode> byInode = new ConcurrentHashMap<>();
   private final Map<Long, Handle> byHandle = new ConcurrentHashMap<>();
-  private final AtomicLong nextHandle = new AtomicLong(1);
-  private final AtomicInteger unflushed = new AtomicInteger();
+  private long nextHandle = 1;
+  private int unflushed;
   private final RecentlyClosedFiles recentlyClosedFiles = new RecentlyClosedFiles();
 
   /**
@@ -206,7 +206,7 @@ public final class OpenFileTable {
               }
               OpenInode o = known == null ? inodeFactory.apply(file, d) : known;
               if (o.releasedAt().isPresent()) {
-                unflushed.decrementAndGet();
+                unflushed--;
               }
               o.handleAdded();
               o.content().applyDescription(d);
@@ -215,14 +215,14 @@ public final class OpenFileTable {
     if (open == null) {
       return OptionalLong.empty();
     }
-    long handle = nextHandle.getAndIncrement();
+    long handle = nextHandle++;
     byHandle.put(handle, new Handle(open));
     return OptionalLong.of(handle);
   }
 
   /** Reserves the handle numbers up to that one for {@link #renumber}. */
   public void reserveHandlesUpTo(long handle) {
-    nextHandle.accumulateAndGet(handle + 1, Math::max);
+    nextHandle = Math.max(nextHandle, handle + 1);
   }
 
   /** Gives a handle the number that it had in the previous process, and returns its file. */
@@ -247,7 +247,7 @@ public final class OpenFileTable {
         (i, o) -> {
           o.handleRemoved(now);
           if (o.releasedAt().isPresent()) {
-            unflushed.incrementAndGet();
+            unflushed++;
           }
           return retainOrDispose(o, flushed, now);
         });
@@ -268,14 +268,14 @@ public final class OpenFileTable {
         flushed instanceof Result.Failed<?> f
             && (f.errno() == Errno.ENOENT || f.errno() == Errno.ESTALE);
     boolean late = now.isAfter(o.releasedAt().get().plus(UNFLUSHED_RETENTION));
-    if (!clean && !deleted && !late && unflushed.get() <= MAX_UNFLUSHED) {
+    if (!clean && !deleted && !late && unflushed <= MAX_UNFLUSHED) {
       return o;
     }
     if (!clean && !deleted) {
       logAbandoned(o, flushed instanceof Result.Failed<?> f ? f.detail() : "");
       o.abandonUnflushed();
     }
-    unflushed.decrementAndGet();
+    unflushed--;
     recentlyClosedFiles.recordClose(o.file().inode(), o.content()::overlay);
     o.dispose();
     return null;

@@ -10,8 +10,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * Tracks the files whose local state this client dropped while a request for a description or for
- * attributes was in flight. The MRC may have replied before it learnt of the last writes.
- * Thread-safe.
+ * attributes was in flight. The MRC may have replied before it learnt of the last writes. Confined
+ * to the gateway actor.
  */
 final class RecentlyClosedFiles {
   /** Beyond this limit, older requests treat every file as closed, and ask the MRC again. */
@@ -28,12 +28,12 @@ final class RecentlyClosedFiles {
   private long evictedUpTo;
 
   /** Registers a request and returns its logical time; {@link #endRequest} follows. */
-  synchronized long beginRequest() {
+  long beginRequest() {
     requestsInFlight.add(++now);
     return now;
   }
 
-  synchronized void endRequest(long request) {
+  void endRequest(long request) {
     requestsInFlight.remove(request);
     if (requestsInFlight.isEmpty()) {
       closedFiles.clear();
@@ -49,7 +49,7 @@ final class RecentlyClosedFiles {
   /**
    * Records that a file's state is dropped. {@code overlay} applies that state to older attributes.
    */
-  synchronized void recordClose(long inode, UnaryOperator<Attributes> overlay) {
+  void recordClose(long inode, UnaryOperator<Attributes> overlay) {
     if (requestsInFlight.isEmpty()) {
       return;
     }
@@ -63,12 +63,12 @@ final class RecentlyClosedFiles {
   }
 
   /** Whether the file's local state may have been dropped since the request began. */
-  synchronized boolean wasClosedSince(long request, long inode) {
+  boolean wasClosedSince(long request, long inode) {
     return request < evictedUpTo || overlaySince(request, inode).isPresent();
   }
 
   /** Returns the overlay of a file that was closed after the request began. */
-  synchronized Optional<UnaryOperator<Attributes>> overlaySince(long request, long inode) {
+  Optional<UnaryOperator<Attributes>> overlaySince(long request, long inode) {
     return Optional.ofNullable(closedFiles.get(inode))
         .filter(d -> d.at() > request)
         .map(ClosedFile::overlay);

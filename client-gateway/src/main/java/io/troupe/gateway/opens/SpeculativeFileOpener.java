@@ -1,5 +1,7 @@
 package io.troupe.gateway.opens;
 
+import static io.troupe.actors.access.AsyncResults.map;
+
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.FileDescription;
@@ -29,7 +31,8 @@ import java.util.stream.Stream;
  *
  * <p>Such a speculative (spare) open is an ordinary counted open. So a file that another client
  * unlinks stays readable here, whenever that happens. Unused spare opens are closed after {@link
- * #SPARE_LIFETIME}. Thread-safe.
+ * #SPARE_LIFETIME}. Confined to the gateway actor, except for {@link #ofHandle} and {@link
+ * #recordRead}.
  */
 public final class SpeculativeFileOpener {
   /** Long enough for a recursive walk to return from a subdirectory. */
@@ -49,7 +52,6 @@ public final class SpeculativeFileOpener {
   private final Timer timer;
   private final BooleanSupplier isSupported;
 
-  // Guarded by this.
   private final OpenAheadBudget budget = new OpenAheadBudget();
   private final Map<Long, SpeculativeOpen> byInode = new HashMap<>();
 
@@ -99,13 +101,11 @@ public final class SpeculativeFileOpener {
       return;
     }
     List<SpeculativeOpenBatch> planned = new ArrayList<>();
-    synchronized (this) {
-      holder.beginPass(directory);
-      if (timer.nanos() - scansUntilNanos < 0) {
-        for (long subdirectory : planAhead(directory, planned)) {
-          holder.beginPass(subdirectory);
-          var unused = planAhead(subdirectory, planned);
-        }
+    holder.beginPass(directory);
+    if (timer.nanos() - scansUntilNanos < 0) {
+      for (long subdirectory : planAhead(directory, planned)) {
+        holder.beginPass(subdirectory);
+        var unused = planAhead(subdirectory, planned);
       }
     }
     planned.forEach(this::request);
@@ -116,8 +116,7 @@ public final class SpeculativeFileOpener {
   }
 
   /** Takes the spare open of a file; or plans a new group, of which the file is the first. */
-  private synchronized Optional<SpeculativeOpen> takeOrPlan(
-      long inode, List<SpeculativeOpenBatch> planned) {
+  private Optional<SpeculativeOpen> takeOrPlan(long inode, List<SpeculativeOpenBatch> planned) {
     Optional<ListedOpen> listed = holder.noteOpen(inode);
     Optional<SpeculativeOpen> spare = Optional.ofNullable(byInode.remove(inode));
     if (spare.isPresent()) {
@@ -220,7 +219,7 @@ public final class SpeculativeFileOpener {
   }
 
   /** At the first read in a group, returns the groups of its subdirectories; later none. */
-  synchronized List<SpeculativeOpenBatch> likelyReadAfter(SpeculativeOpenBatch group) {
+  List<SpeculativeOpenBatch> likelyReadAfter(SpeculativeOpenBatch group) {
     recordRead();
     if (group.isRead) {
       return List.of();
@@ -233,7 +232,7 @@ public final class SpeculativeFileOpener {
    * Returns the groups of the subdirectories if a scan that reads has entered a directory whose
    * content was prefetched. The scan may descend before it reads any file of that directory.
    */
-  synchronized List<SpeculativeOpenBatch> likelyReadBelow(long directory) {
+  List<SpeculativeOpenBatch> likelyReadBelow(long directory) {
     SpeculativeOpenBatch group = byDirectory.get(directory);
     return group != null && group.isFetchedAhead && timer.nanos() - readsUntilNanos < 0
         ? selectForPrefetch(group)
@@ -258,13 +257,13 @@ public final class SpeculativeFileOpener {
           }
           return spare.description().isEmpty()
               ? opener.open(spare.inode, false)
-              : opener
-                  .adopt(spare.inode, () -> spare.current(holder))
-                  .thenApply(r -> r.map(opened -> adopted(spare, opened)));
+              : map(
+                  opener.adopt(spare.inode, () -> spare.current(holder)),
+                  opened -> adopted(spare, opened));
         });
   }
 
-  private synchronized FileOpener.Opened adopted(SpeculativeOpen spare, FileOpener.Opened opened) {
+  private FileOpener.Opened adopted(SpeculativeOpen spare, FileOpener.Opened opened) {
     byHandle.put(opened.handle(), spare);
     return opened;
   }
@@ -278,42 +277,30 @@ public final class SpeculativeFileOpener {
   }
 
   /** Frees what was prefetched for a handle. */
-  public synchronized void forget(long handle) {
+  public void forget(long handle) {
     Optional.ofNullable(byHandle.remove(handle)).ifPresent(SpeculativeOpen::retire);
   }
 
   /** Closes all unused spare opens. */
   public void clear() {
-    List<SpeculativeOpen> all;
-    synchronized (this) {
-      all = List.copyOf(byInode.values());
-      byDirectory.clear();
-    }
-    expire(all);
+    byDirectory.clear();
+    expire(List.copyOf(byInode.values()));
   }
 
   private void expire(SpeculativeOpenBatch group) {
-    synchronized (this) {
-      byDirectory.remove(group.directory, group);
-    }
+    byDirectory.remove(group.directory, group);
     expire(group.files);
   }
 
   private void expire(List<SpeculativeOpen> spares) {
-    List<SpeculativeOpen> untaken = new ArrayList<>();
-    synchronized (this) {
-      for (SpeculativeOpen spare : spares) {
-        spare.retire();
-        if (byInode.remove(spare.inode, spare)) {
-          untaken.add(spare);
-        }
+    byHandle.values().removeAll(Set.copyOf(spares));
+    for (SpeculativeOpen spare : spares) {
+      spare.retire();
+      if (byInode.remove(spare.inode, spare)) {
+        var unused =
+            spare.counted.thenRun(
+                () -> spare.description().ifPresent(d -> opener.close(spare.inode)));
       }
-      byHandle.values().removeAll(Set.copyOf(spares));
-    }
-    for (SpeculativeOpen spare : untaken) {
-      var unused =
-          spare.counted.thenRun(
-              () -> spare.description().ifPresent(d -> opener.close(spare.inode)));
     }
   }
 }

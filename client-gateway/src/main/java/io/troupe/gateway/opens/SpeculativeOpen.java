@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A file that was opened at the MRC before a program asked for it. Thread-safe. */
+/**
+ * A file that was opened at the MRC before a program asked for it. Only the gateway actor changes
+ * it. It has a monitor because FUSE threads call {@link #content}.
+ */
 final class SpeculativeOpen {
   final long inode;
 
@@ -72,12 +75,8 @@ final class SpeculativeOpen {
 
   /** Releases the reads that still wait for the fetch. */
   void abandonFetch() {
-    CompletableFuture<Optional<MemorySegment>> waiting;
-    synchronized (this) {
-      waiting = fetch;
-    }
-    if (waiting != null) {
-      waiting.complete(Optional.empty());
+    if (fetch != null) {
+      fetch.complete(Optional.empty());
     }
   }
 

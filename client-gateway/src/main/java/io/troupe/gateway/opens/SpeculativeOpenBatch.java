@@ -14,8 +14,7 @@ final class SpeculativeOpenBatch {
   /** Completes when every file has the MRC's answer. */
   final CompletableFuture<Void> answered = new CompletableFuture<>();
 
-  // Under the lock of SpeculativeFileOpener: whether a program has opened, and read, one of the
-  // files.
+  // Whether a program has opened, and read, one of the files. FUSE threads check the latter.
   boolean isOpened;
   volatile boolean isRead;
 

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Truncates files, open or not. Thread-safe.
+ * Truncates files, open or not. Confined to the gateway actor.
  *
  * @param opens supplies the session that owns the opens
  */
