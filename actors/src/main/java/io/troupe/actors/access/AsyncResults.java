@@ -14,6 +14,7 @@ import java.util.function.Function;
  * <p>{@link Step} and {@link Mapping} are themselves the functions that a stage calls, so {@link
  * #then} and {@link #map} allocate no more than {@code thenCompose} and {@code thenApply}.
  */
+@SuppressWarnings("FunctionalInterfaceMethodChanged") // a decorator would allocate
 public final class AsyncResults {
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
