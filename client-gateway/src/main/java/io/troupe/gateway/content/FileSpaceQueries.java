@@ -1,5 +1,8 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -12,14 +15,10 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Finds out which ranges of a file are allocated, and whether its OSDs have free space.
- * Thread-safe.
- */
+/** Finds out which ranges of a file are allocated, and whether its OSDs have free space. */
 public record FileSpaceQueries(ClusterPort cluster, Mrc mrc) {
   /** The timeout for determining a file's allocated size. */
   private static final int STAT_TIMEOUT_MILLIS = 500;
@@ -60,8 +59,7 @@ public record FileSpaceQueries(ClusterPort cluster, Mrc mrc) {
   public CompletionStage<Result<Long>> seek(OpenInode open, long offset, boolean hole) {
     long size = open.content().sizeBytes();
     if (offset < 0 || offset >= size) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.ENXIO, "offset is outside the file"));
+      return failed(Errno.ENXIO, "offset is outside the file");
     }
     SparseFileScanner sparseFileScanner =
         holes(open.file(), open.content().target().xlocs().first(), size);
@@ -78,6 +76,7 @@ public record FileSpaceQueries(ClusterPort cluster, Mrc mrc) {
 
   /**
    * Returns the allocated size of a file, which need not be open; ETIMEDOUT if that takes too long.
+   * The timeout completes the stage outside the gateway actor.
    */
   public CompletionStage<Result<Long>> allocatedBytes(FileId file, Attributes attributes) {
     long size = attributes.sizeBytes();
@@ -89,7 +88,7 @@ public record FileSpaceQueries(ClusterPort cluster, Mrc mrc) {
             result -> {
               if (!(result instanceof Result.Ok<FileDescription>(FileDescription d))
                   || d.xlocs().isEmpty()) {
-                return CompletableFuture.completedFuture(Result.ok(size));
+                return ok(size);
               }
               return holes(file, d.xlocs().get().first(), size).allocatedBytes(PARTS_PER_STAT);
             })

@@ -1,5 +1,8 @@
 package io.troupe.gateway.content;
 
+import static io.troupe.actors.access.AsyncResults.then;
+
+import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -13,7 +16,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The state that all of this client's handles of a file share. Thread-safe. */
+/**
+ * The state that all of this client's handles of a file share. Confined to the gateway actor,
+ * except for {@link #file} and {@link #content}.
+ */
 public final class OpenInode {
   private final FileId file;
   private final FileWriteState content;
@@ -31,7 +37,7 @@ public final class OpenInode {
   private final PendingSyncTracker pendingSyncTracker;
 
   /** Created with the first buffered write. */
-  private volatile Optional<BufferedWriteSender> sender = Optional.empty();
+  private Optional<BufferedWriteSender> sender = Optional.empty();
 
   private boolean hasBypassedJournal;
   private int handles;
@@ -91,7 +97,7 @@ public final class OpenInode {
     return sender;
   }
 
-  synchronized BufferedWriteSender sender(DataWriteBack writeBack) {
+  BufferedWriteSender sender(DataWriteBack writeBack) {
     if (sender.isEmpty()) {
       BufferedWriteSender created = new BufferedWriteSender(writeBack, this);
       if (hasBypassedJournal) {
@@ -108,15 +114,13 @@ public final class OpenInode {
   }
 
   private CompletionStage<Result<Done>> drain(WriteDrainReason reason, long from, long to) {
-    return sender
-        .map(s -> s.drain(reason, from, to))
-        .orElseGet(() -> CompletableFuture.completedFuture(Result.ok(Done.DONE)));
+    return sender.map(s -> s.drain(reason, from, to)).orElseGet(AsyncResults::done);
   }
 
   /** Runs an action after {@link #drain}, unless that fails. */
   public <T> CompletionStage<Result<T>> afterDrain(
       WriteDrainReason reason, Supplier<CompletionStage<Result<T>>> action) {
-    return sender.isEmpty() ? action.get() : then(drain(reason), action);
+    return sender.isEmpty() ? action.get() : then(drain(reason), drained -> action.get());
   }
 
   /** Runs a read when the OSDs have the buffered writes to its range. */
@@ -124,7 +128,7 @@ public final class OpenInode {
       long offset, long length, Supplier<CompletionStage<Result<T>>> read) {
     long end = offset + Math.min(length, Long.MAX_VALUE - offset);
     return content.hasBufferedWrites()
-        ? then(drain(WriteDrainReason.READ, offset, end), read)
+        ? then(drain(WriteDrainReason.READ, offset, end), drained -> read.get())
         : read.get();
   }
 
@@ -152,19 +156,8 @@ public final class OpenInode {
 
   /** Records that the file's data changes without a buffered write. */
   public void bypassJournal() {
-    synchronized (this) {
-      hasBypassedJournal = true;
-    }
+    hasBypassedJournal = true;
     sender.ifPresent(BufferedWriteSender::bypassed);
-  }
-
-  private static <T> CompletionStage<Result<T>> then(
-      CompletionStage<Result<Done>> drained, Supplier<CompletionStage<Result<T>>> action) {
-    return drained.thenCompose(
-        result ->
-            result instanceof Result.Failed<Done> f
-                ? CompletableFuture.completedFuture(f.as())
-                : action.get());
   }
 
   /** Whether setting that modification time has to wait for the buffered writes. */
@@ -179,19 +172,19 @@ public final class OpenInode {
 
   // ---- handles
 
-  public synchronized void handleAdded() {
+  public void handleAdded() {
     handles++;
     releasedAt = null;
   }
 
-  public synchronized void handleRemoved(Instant now) {
+  public void handleRemoved(Instant now) {
     if (--handles == 0) {
       releasedAt = now;
     }
   }
 
   /** Returns when the last handle was released; empty while one is open. */
-  public synchronized Optional<Instant> releasedAt() {
+  public Optional<Instant> releasedAt() {
     return Optional.ofNullable(releasedAt);
   }
 

@@ -1,6 +1,7 @@
 package io.troupe.gateway.delegation;
 
-import io.troupe.actors.access.AsyncResults;
+import static io.troupe.actors.access.AsyncResults.then;
+
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.errors.Done;
@@ -23,7 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Renews a client's delegation lease with each partition that it uses, and answers recalls. The
- * cache's monitor guards its state; no callbacks run under that monitor.
+ * gateway actor runs it. The cache's monitor guards the leases, because FUSE threads call {@link
+ * #remainingNanos}; no callbacks run under that monitor.
  */
 final class DelegationLeaseRenewer {
   private static final Logger LOG = LoggerFactory.getLogger(DelegationLeaseRenewer.class);
@@ -312,16 +314,10 @@ final class DelegationLeaseRenewer {
                 result -> {
                   if (result instanceof Result.Ok<Done>) {
                     flushed.complete(Done.DONE);
-                  } else if (!hasEnded()) {
+                  } else if (!ended) {
                     context.timer().after(RENEW_INTERVAL, () -> flushBacklog(partition, flushed));
                   }
                 });
-  }
-
-  private boolean hasEnded() {
-    synchronized (cache) {
-      return ended;
-    }
   }
 
   /** Drops the partition's cache entries, but keeps the lease. */
@@ -374,7 +370,7 @@ final class DelegationLeaseRenewer {
     // Ending the lease releases the exclusive delegations, which must protect the remaining
     // backlog.
     CompletionStage<Result<Done>> asked =
-        AsyncResults.then(
+        then(
             context.writes().handOver(partition),
             flushed ->
                 context

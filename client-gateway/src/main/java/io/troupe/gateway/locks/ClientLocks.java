@@ -1,5 +1,10 @@
 package io.troupe.gateway.locks;
 
+import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.access.AsyncResults.ok;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -7,6 +12,7 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.locks.LockTable;
 import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.time.Backoff;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
@@ -27,19 +33,15 @@ import java.util.stream.Stream;
 /**
  * Manages the file locks of one client's programs. The client grants a file's locks locally while
  * no other client locks that file; otherwise the MRC grants them ({@link SharedFileLockState}).
- * Thread-safe.
+ * Thread-safe, because FUSE and NIO threads lock, unlock and cancel without entering the gateway
+ * actor. Only the actor sends requests to the MRC.
  */
 public final class ClientLocks {
   /** A program that has just closed a locked file may still be releasing its lock. */
   private static final Duration CONFLICT_GRACE = Duration.ofMillis(5);
 
-  /**
-   * The initial backoff if the MRC does not reply, or does not know all clients' locks yet. It
-   * doubles.
-   */
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
-
-  private static final int MAX_BACKOFF_SHIFT = 5;
+  /** Applies if the MRC does not reply, or does not know all clients' locks yet. */
+  private static final Backoff BACKOFF = Backoff.ofMillis(20, 640);
 
   /** Allows for the eviction of a dead client, and for the grace period of a restarted MRC. */
   private static final long TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
@@ -349,10 +351,7 @@ public final class ClientLocks {
       return;
     }
     SharedFileLockState.Update update = next.get();
-    CompletionStage<Result<Done>> seen =
-        update.frees()
-            ? port.publish(inode)
-            : CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    CompletionStage<Result<Done>> seen = update.frees() ? port.publish(inode) : done();
     var unused =
         seen.thenCompose(
                 published ->
@@ -370,9 +369,8 @@ public final class ClientLocks {
     long number;
     synchronized (this) {
       if (shared.get(inode) != file || !file.isCurrent(update)) {
-        return CompletableFuture.completedFuture(
-            Result.failed(
-                Errno.EBADF, "inode " + inode + " was closed, or its lock update was superseded"));
+        return failed(
+            Errno.EBADF, "inode " + inode + " was closed, or its lock update was superseded");
       }
       // Keep the claim until now, so that a restarted MRC reserves the file until the first update.
       port.share(inode);
@@ -407,14 +405,14 @@ public final class ClientLocks {
                 .forEach(w -> refused(w, Errno.ENOLCK));
             file.removeUnlockWaiters(w -> now - w.since() > TIMEOUT_NANOS).forEach(this::granted);
             pause[0] = file.pause();
-            pause[1] = Math.min(file.failedAttempts(), MAX_BACKOFF_SHIFT);
+            pause[1] = file.failedAttempts();
           }
         });
     if (continues[0]) {
       pump(inode);
     } else {
       timer.after(
-          FIRST_PAUSE.multipliedBy(1L << pause[1]),
+          BACKOFF.delayAfter(pause[1]),
           () -> {
             synchronized (this) {
               file.resume(pause[0]);
@@ -539,7 +537,7 @@ public final class ClientLocks {
   private CompletionStage<Result<Done>> release(
       long inode, Runnable unlockLocal, SharedUnlock unlockShared) {
     if (!used) {
-      return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+      return done();
     }
     CompletableFuture<Result<Boolean>> done = new CompletableFuture<>();
     underMonitor(
@@ -555,7 +553,7 @@ public final class ClientLocks {
           }
         });
     pump(inode);
-    return port.mailbox().pipeOut(done.thenApply(r -> r.map(x -> Done.DONE)));
+    return port.mailbox().pipeOut(map(done, x -> Done.DONE));
   }
 
   /** The placeholder for an unlock request. */
@@ -609,8 +607,7 @@ public final class ClientLocks {
               }
               synchronized (this) {
                 if (!shared.containsKey(inode)) {
-                  return CompletableFuture.completedFuture(
-                      Result.ok(localLocks.conflict(inode, wanted)));
+                  return ok(localLocks.conflict(inode, wanted));
                 }
               }
               return find(inode, wanted);
@@ -618,8 +615,7 @@ public final class ClientLocks {
   }
 
   private CompletionStage<Result<Optional<Lock>>> find(long inode, Lock wanted) {
-    return port.findConflicts(inode, wanted)
-        .thenApply(r -> r.map(found -> found.stream().findFirst()));
+    return map(port.findConflicts(inode, wanted), found -> found.stream().findFirst());
   }
 
   /** Drops all locks and fails all waiting requests. */

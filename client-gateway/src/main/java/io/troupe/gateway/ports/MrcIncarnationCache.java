@@ -1,5 +1,7 @@
 package io.troupe.gateway.ports;
 
+import static io.troupe.actors.access.AsyncResults.map;
+
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.stream.RemoteClockBound;
@@ -14,7 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Caches the serving incarnation of each Volume and the offset of its MRC's clock, because each
- * change carries its target incarnation and a deadline. Thread-safe.
+ * change carries its target incarnation and a deadline. Thread-safe, because all volumes of a
+ * client share it.
  */
 final class MrcIncarnationCache {
   /** After this time, clock drift may exceed the safety margin. */
@@ -79,8 +82,7 @@ final class MrcIncarnationCache {
     long sentNanos = timer.nanos();
     CompletionStage<Result<Incarnation>> answer =
         cluster.askVolume(partition, VolumeCommand.GetIncarnation::new);
-    return answer.thenApply(
-        result -> result.map(reported -> onReply(partition, reported, sentNanos)));
+    return map(answer, reported -> onReply(partition, reported, sentNanos));
   }
 
   private Reply onReply(PartitionId partition, Incarnation reported, long sentNanos) {
