@@ -1,6 +1,7 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.table.TableDefaults;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -46,15 +47,8 @@ public record StoreOptions(
 
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final int MIB = 1 << 20;
-  private static final int BLOCK_BYTES = 4 << 10;
   private static final int MIN_BLOCK_BYTES = 256;
   private static final int MAX_BLOCK_BYTES = 1 << 20;
-
-  /**
-   * Compresses even the short-lived level 0: loading a million records was no slower, and the
-   * result was a quarter smaller.
-   */
-  private static final List<Compression> LZ4 = List.of(Compression.LZ4);
 
   /**
    * Memtable-sized shares of the budget: the frozen memtables, the active one, a spare, and one for
@@ -156,8 +150,8 @@ public record StoreOptions(
         reserveBytes,
         epoch,
         compactionThreads,
-        BLOCK_BYTES,
-        LZ4,
+        TableDefaults.BLOCK_BYTES,
+        List.of(TableDefaults.COMPRESSION),
         SECOND_NANOS,
         0);
   }
@@ -260,7 +254,14 @@ public record StoreOptions(
 
   /** Returns options for disks of several GiB or more. */
   public static StoreOptions defaults() {
-    return new StoreOptions(64 * MIB, 64L * MIB, 64L * MIB, 64L * MIB, 256, 16L * MIB, 128L * MIB);
+    return new StoreOptions(
+        64 * MIB,
+        64L * MIB,
+        64L * MIB,
+        64L * MIB,
+        TableDefaults.MAX_OPEN_TABLES,
+        TableDefaults.TABLE_BYTES,
+        128L * MIB);
   }
 
   /** Returns options for disks as small as 64 MiB. */

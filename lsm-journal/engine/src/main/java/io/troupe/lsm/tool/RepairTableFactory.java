@@ -1,7 +1,7 @@
 package io.troupe.lsm.tool;
 
-import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.disk.Disk;
+import io.troupe.lsm.table.TableDefaults;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.table.TableWriter;
 import java.io.IOException;
@@ -10,8 +10,6 @@ import java.util.List;
 
 /** Creates a repair's new tables under unused file numbers. */
 final class RepairTableFactory {
-
-  static final StoreOptions OPTIONS = StoreOptions.defaults();
 
   private final Disk disk;
   private final List<Long> created = new ArrayList<>();
@@ -22,10 +20,11 @@ final class RepairTableFactory {
     this.next = first;
   }
 
-  TableWriter createWriter(int index, int level) throws IOException {
+  TableWriter createWriter(int index) throws IOException {
     long number = nextFileNumber();
     created.add(number);
-    return new TableWriter(disk, number, index, OPTIONS.blockBytes(), OPTIONS.compression(level));
+    return new TableWriter(
+        disk, number, index, TableDefaults.BLOCK_BYTES, TableDefaults.COMPRESSION);
   }
 
   long nextFileNumber() {

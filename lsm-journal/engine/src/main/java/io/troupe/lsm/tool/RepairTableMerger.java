@@ -9,6 +9,7 @@ import io.troupe.lsm.entry.MergeCursor;
 import io.troupe.lsm.range.RangeTombstones;
 import io.troupe.lsm.table.BlockCache;
 import io.troupe.lsm.table.TableCache;
+import io.troupe.lsm.table.TableDefaults;
 import io.troupe.lsm.table.TableWriter;
 import io.troupe.lsm.version.TableMeta;
 import io.troupe.lsm.version.Version;
@@ -30,9 +31,7 @@ final class RepairTableMerger implements AutoCloseable {
   private final TableCache cache;
 
   RepairTableMerger(Disk disk) {
-    this.cache =
-        new TableCache(
-            disk, new BlockCache(CACHE_BYTES), RepairTableFactory.OPTIONS.maxOpenTables());
+    this.cache = new TableCache(disk, new BlockCache(CACHE_BYTES), TableDefaults.MAX_OPEN_TABLES);
   }
 
   /**
@@ -72,7 +71,6 @@ final class RepairTableMerger implements AutoCloseable {
   List<TableMeta> write(List<Long> numbers, int index, RepairTableFactory tables)
       throws IOException {
     List<TableMeta> written = new ArrayList<>();
-    int level = Version.LEVELS - 1;
     TableWriter writer = null;
     try (var kept =
         new VersionFilter(
@@ -82,14 +80,14 @@ final class RepairTableMerger implements AutoCloseable {
             new Deeper(Version.empty(), index, -1, (table, key, length) -> false))) {
       while (kept.next()) {
         if (writer != null
-            && writer.bytes() >= RepairTableFactory.OPTIONS.tableBytes()
+            && writer.bytes() >= TableDefaults.TABLE_BYTES
             && !writer.endsWith(kept.keyBuffer(), kept.keyLength())) {
           written.add(writer.finish());
           writer.close();
           writer = null;
         }
         if (writer == null) {
-          writer = tables.createWriter(index, level);
+          writer = tables.createWriter(index);
         }
         writer.add(kept);
       }

@@ -134,8 +134,7 @@ final class StoreRepairExecutor {
     List<VersionEdit.Added> added = new ArrayList<>();
     List<Long> temporary = new ArrayList<>();
     for (StoreRepairPlan.Rewrite rewrite : plan.rewrites()) {
-      try (TableWriter writer =
-          tables.createWriter(rewrite.index(), Math.max(0, rewrite.level()))) {
+      try (TableWriter writer = tables.createWriter(rewrite.index())) {
         TableMeta meta = SalvagedTableCollector.write(disk, rewrite.number(), writer);
         rewritten.put(rewrite.number(), meta.number());
         if (rewrite.level() < 0) {

@@ -93,13 +93,13 @@ final class WalToTableConverter {
     try (var filtered = new VersionFilter(entries, NO_SNAPSHOTS, ranges, lowerLevels(index))) {
       while (filtered.next()) {
         if (writer == null) {
-          writer = tables.createWriter(index, 0);
+          writer = tables.createWriter(index);
         }
         writer.add(filtered);
       }
       if (!kept.isEmpty()) {
         if (writer == null) {
-          writer = tables.createWriter(index, 0);
+          writer = tables.createWriter(index);
         }
         for (RangeTombstone range : kept.all()) {
           writer.addRange(range.from(), range.to(), range.sequence());
