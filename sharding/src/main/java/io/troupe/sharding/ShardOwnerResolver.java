@@ -6,13 +6,13 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /** Maps a shard to its owning member, by the shard's name and the members' roles. Pure. */
-final class ShardOwnerResolver {
+public final class ShardOwnerResolver {
   private static final String NODE_ROLE = "node.";
 
   private ShardOwnerResolver() {}
 
   /** The cluster role that encodes a node id. */
-  static String nodeRole(NodeId node) {
+  public static String nodeRole(NodeId node) {
     return NODE_ROLE + node;
   }
 

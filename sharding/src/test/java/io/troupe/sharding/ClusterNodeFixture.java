@@ -13,9 +13,11 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaDescription;
+import io.troupe.actors.security.TlsContext;
 import io.troupe.lsm.pekko.LsmPluginConfig;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.group.ReplicationGroupHost;
+import io.troupe.sharding.joining.ClusterLifecycle;
 import io.troupe.testkit.Eventually;
 import java.io.File;
 import java.nio.file.Path;
@@ -86,9 +88,11 @@ final class ClusterNodeFixture implements AutoCloseable {
             .withFallback(ConfigFactory.defaultReference())
             .resolve();
     system =
-        ClusterNode.start(
+        ClusterLifecycle.start(
             new ClusterSettings("127.0.0.1", port, id, roles, List.of(seeds), List.of(), config),
-            LIMIT);
+            TlsContext.NONE,
+            LIMIT,
+            _ -> {});
     boolean started = false;
     try {
       DirRole directory = new DirRole(system);
@@ -260,7 +264,7 @@ final class ClusterNodeFixture implements AutoCloseable {
 
   /** Leaves the cluster gracefully. */
   void leave() throws InterruptedException {
-    if (!ClusterNode.stop(system, LIMIT)) {
+    if (!ClusterLifecycle.stop(system, LIMIT)) {
       throw new AssertionError("did not stop");
     }
   }

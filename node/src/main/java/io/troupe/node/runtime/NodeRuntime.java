@@ -48,6 +48,7 @@ import io.troupe.sharding.Entities;
 import io.troupe.sharding.Hosting;
 import io.troupe.sharding.directory.LocalDirStateReader;
 import io.troupe.sharding.group.ReplicationGroupHost;
+import io.troupe.sharding.joining.ClusterLifecycle;
 import io.troupe.sharding.link.LegacyRequestServer;
 import io.troupe.sharding.link.NodePortServer;
 import io.troupe.sharding.security.CapabilitySigner;
@@ -206,7 +207,7 @@ public final class NodeRuntime implements AutoCloseable {
       throws InterruptedException {
     long begun = System.nanoTime();
     try {
-      return ClusterNode.start(
+      return ClusterLifecycle.start(
           settings,
           keys.security(),
           limit,
@@ -641,7 +642,7 @@ public final class NodeRuntime implements AutoCloseable {
     NodePortServer.of(system).ifPresent(NodePortServer::stopServing);
     requests.ifPresent(LegacyRequestServer::close); // clients now use other nodes
     try {
-      if (!ClusterNode.stop(system, STOP_TIMEOUT)) {
+      if (!ClusterLifecycle.stop(system, STOP_TIMEOUT)) {
         LOG.warn("node={} event=stop-incomplete", data.node());
       }
     } catch (InterruptedException e) {

@@ -1,5 +1,6 @@
 /**
- * Joins a node to its own cluster, and to no other. The node first contacts all addresses that it
+ * Joins a node to its own cluster, and to no other. Start with {@link
+ * io.troupe.sharding.joining.ClusterLifecycle}. The node first contacts all addresses that it
  * knows: {@link io.troupe.sharding.joining.Reception} replies, and {@link
  * io.troupe.sharding.joining.ClusterJoinPolicy} decides.
  */
