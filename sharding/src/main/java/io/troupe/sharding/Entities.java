@@ -118,8 +118,6 @@ public final class Entities {
    * entities run on every node and are added automatically.
    *
    * @param service supplies this node's record for each heartbeat
-   * @throws IllegalStateException if this node has role dir but cannot hold the cluster's DIR; see
-   *     {@link DuplicateDirGuard}
    */
   public static Entities start(
       ActorSystem<?> system,
@@ -127,7 +125,6 @@ public final class Entities {
       Supplier<ServiceRecord> service,
       List<Hosting<?>> hostings) {
     DirViewCache dirViewCache = DirViewCache.get(system);
-    DuplicateDirGuard.check(system, self);
     dirViewCache.setSelf(self);
     Entities entities = new Entities(system, Optional.of(ReachabilityTracker.start(system)));
     List<Hosting<?>> all = new ArrayList<>(hostings);
@@ -344,7 +341,7 @@ public final class Entities {
   }
 
   /** Sends to a node's DIR entity, which refuses unless it is serving. */
-  void tell(NodeId node, DirectoryCommand command) {
+  public void tell(NodeId node, DirectoryCommand command) {
     regionAt(node, EntityTypes.DIRECTORY, dirRoutes)
         .ifPresent(d -> d.tell(new ShardingEnvelope<>(EntityIds.dir(node), command)));
   }

@@ -46,6 +46,7 @@ import io.troupe.sharding.DirRole;
 import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Hosting;
+import io.troupe.sharding.directory.DuplicateDirGuard;
 import io.troupe.sharding.directory.LocalDirStateReader;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.joining.ClusterLifecycle;
@@ -271,6 +272,7 @@ public final class NodeRuntime implements AutoCloseable {
     AtomicReference<@Nullable StreamEndpoint> endpoint = new AtomicReference<>();
     AtomicInteger requestPort = new AtomicInteger();
     DiskThroughputMeter load = new DiskThroughputMeter(Path.of("/proc/self/io"), System::nanoTime);
+    DuplicateDirGuard.check(system, data.node());
     Entities all =
         Entities.start(
             system,

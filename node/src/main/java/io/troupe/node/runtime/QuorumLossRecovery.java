@@ -18,9 +18,9 @@ import io.troupe.mrc.PartitionRanges;
 import io.troupe.mrc.namespace.InodeNumberGap;
 import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.osd.set.ReplicaSetKeyRanges;
-import io.troupe.sharding.directory.DirReplicationGroup;
 import io.troupe.sharding.directory.LocalDirStateReader;
 import io.troupe.sharding.group.DamagedMemberTracker;
+import io.troupe.sharding.group.DirStorageKeys;
 import io.troupe.sharding.group.ForcedRecoveryVerdict;
 import io.troupe.sharding.group.GroupIds;
 import io.troupe.sharding.group.OfflineGroupMember;
@@ -161,7 +161,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
         GroupStore.of(store()),
         node(),
         log.map(GroupIds::of).orElse(GroupIds.DIR),
-        log.map(QuorumLossRecovery::ranges).orElse(DirReplicationGroup.RANGES));
+        log.map(QuorumLossRecovery::ranges).orElse(DirStorageKeys.RANGES));
   }
 
   private static GroupRanges ranges(PartitionId log) {

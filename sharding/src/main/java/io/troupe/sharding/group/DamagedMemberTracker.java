@@ -12,7 +12,6 @@ import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.sharding.directory.DirReplicaCount;
-import io.troupe.sharding.directory.DirReplicationGroup;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -85,7 +84,7 @@ public final class DamagedMemberTracker implements Extension {
     GroupMemberStorage.names(all).entrySet().stream()
         .filter(group -> !losses.isEmpty() || mayHaveLostState(group.getValue()))
         .forEach(group -> groups.add(group.getKey()));
-    if (isDamaged(DirReplicationGroup.RANGES) && GroupMemberStorage.exists(all, GroupIds.DIR)) {
+    if (isDamaged(DirStorageKeys.RANGES) && GroupMemberStorage.exists(all, GroupIds.DIR)) {
       groups.add(GroupIds.DIR);
     }
     if (system.settings().config().getBoolean(TRUST_REPAIRED_KEY)) {
@@ -118,8 +117,7 @@ public final class DamagedMemberTracker implements Extension {
   /** The entities of a partition persist in the same indices as the DIR. */
   private static boolean isMetadata(String index) {
     return index.startsWith(NAMESPACE)
-        || DirReplicationGroup.RANGES.ranges().stream()
-            .anyMatch(owned -> owned.index().equals(index));
+        || DirStorageKeys.RANGES.ranges().stream().anyMatch(owned -> owned.index().equals(index));
   }
 
   /** Judges a partition or set by index only; {@link #clearIfIntact} compares the keys. */

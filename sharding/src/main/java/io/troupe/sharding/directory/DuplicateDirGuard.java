@@ -1,17 +1,16 @@
-package io.troupe.sharding;
+package io.troupe.sharding.directory;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
-import io.troupe.sharding.directory.DirReplicaCount;
-import io.troupe.sharding.directory.LocalDirStateReader;
+import io.troupe.sharding.ClusterMemberInfo;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 
 /** Prevents a cluster from accidentally getting a second DIR catalog. */
-final class DuplicateDirGuard {
+public final class DuplicateDirGuard {
   private DuplicateDirGuard() {}
 
   /**
@@ -20,7 +19,7 @@ final class DuplicateDirGuard {
    * latter is assumed if this node has no DIR state and joined a cluster that others started. For a
    * replicated DIR, the bootstrap protocol makes the final decision.
    */
-  static void check(ActorSystem<?> system, NodeId self) {
+  public static void check(ActorSystem<?> system, NodeId self) {
     Cluster cluster = Cluster.get(system.classicSystem());
     if (!cluster.getSelfRoles().contains(Role.DIR.label())) {
       return;
