@@ -41,12 +41,12 @@ public final class TcpLivenessProbe {
   private Outcome outcome = Outcome.NONE;
 
   /** Creates a probe with a custom connector. */
-  TcpLivenessProbe(Supplier<CompletionStage<Outcome>> probe, LongSupplier nanos) {
+  public TcpLivenessProbe(Supplier<CompletionStage<Outcome>> probe, LongSupplier nanos) {
     this.probe = probe;
     this.nanos = nanos;
   }
 
-  static TcpLivenessProbe of(String host, int port) {
+  public static TcpLivenessProbe of(String host, int port) {
     return new TcpLivenessProbe(() -> connect(host, port), System::nanoTime);
   }
 
@@ -54,7 +54,7 @@ public final class TcpLivenessProbe {
    * Returns the last result if its probe started at or after the given time, and starts another
    * probe if one is due.
    */
-  synchronized Outcome outcomeSince(long then) {
+  public synchronized Outcome outcomeSince(long then) {
     long now = nanos.getAsLong();
     boolean due = !hasOutcome || now - lastProbeAt >= INTERVAL.toNanos();
     boolean counts = hasOutcome && lastProbeAt - then >= 0;

@@ -48,7 +48,7 @@ public final class Masters {
   }
 
   /** Sets the non-blocking function that polls a group's members. */
-  void setLookUp(BiConsumer<GroupId, List<NodeId>> asksMembers) {
+  public void setLookUp(BiConsumer<GroupId, List<NodeId>> asksMembers) {
     lookUp = asksMembers;
   }
 
@@ -86,7 +86,7 @@ public final class Masters {
    * Records that a node serves the group. An older epoch is ignored, unless the newer one has long
    * been silent: the group may then have been restored from a backup.
    */
-  void onMasterAnnounced(GroupId group, NodeId node, long epoch) {
+  public void onMasterAnnounced(GroupId group, NodeId node, long epoch) {
     long now = nanoClock.getAsLong();
     known.computeIfPresent(
         group,

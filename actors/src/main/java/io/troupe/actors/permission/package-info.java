@@ -1,0 +1,8 @@
+/**
+ * Decides whether a user may make a change: POSIX permissions, ACLs and user id mapping. The gate,
+ * the MRC and mounts share these rules. Start with {@code ChangeAuthorizer}.
+ */
+@NullMarked
+package io.troupe.actors.permission;
+
+import org.jspecify.annotations.NullMarked;
