@@ -1,19 +1,42 @@
 package io.troupe.node;
 
+import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.troupe.lsm.Compression;
+import io.troupe.lsm.CorruptionException;
+import io.troupe.lsm.Index;
+import io.troupe.lsm.StoreException;
 import java.util.Arrays;
 
-/** Enforces the module dependencies listed in docs/internals/architecture.md. */
+/**
+ * Enforces the module dependencies listed in docs/internals/architecture.md, and forbids package
+ * cycles.
+ */
 @AnalyzeClasses(packages = "io.troupe", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
   private static final String[] MODULES = {
     "actors", "lsm", "lease", "sharding", "osd", "mrc", "gateway", "fuse", "node"
   };
+
+  /**
+   * Released types that the engine's subpackages need. Programs import them from the package of
+   * {@code Store}, which uses those subpackages, so they cannot move to a lower package.
+   */
+  private static final DescribedPredicate<JavaClass> RELEASED_ENGINE_TYPES =
+      belongToAnyOf(
+          Compression.class, CorruptionException.class, Index.class, StoreException.class)
+          .onResultOf(JavaClass::getBaseComponentType);
 
   private ArchitectureTest() {}
 
@@ -46,6 +69,22 @@ final class ArchitectureTest {
   @ArchTest static final ArchRule GATEWAY = uses("gateway", "actors", "sharding");
 
   @ArchTest static final ArchRule FUSE = uses("fuse", "actors", "gateway");
+
+  @ArchTest
+  static final ArchRule PACKAGES_HAVE_NO_CYCLES =
+      slices()
+          .matching("io.troupe.(**)")
+          .should()
+          .beFreeOfCycles()
+          .ignoreDependency(alwaysTrue(), RELEASED_ENGINE_TYPES);
+
+  /** Ensures that no cycle of classes can pass through the exempted types. */
+  @ArchTest
+  static final ArchRule RELEASED_ENGINE_TYPES_USE_NOTHING_ELSE =
+      classes()
+          .that(RELEASED_ENGINE_TYPES)
+          .should()
+          .onlyDependOnClassesThat(resideOutsideOfPackage("io.troupe..").or(RELEASED_ENGINE_TYPES));
 
   @ArchTest
   static final ArchRule LSM_ENGINE_DOES_NOT_USE_PEKKO =
