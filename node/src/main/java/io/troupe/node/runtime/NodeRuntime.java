@@ -46,8 +46,10 @@ import io.troupe.sharding.DirRole;
 import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Hosting;
+import io.troupe.sharding.directory.DuplicateDirGuard;
 import io.troupe.sharding.directory.LocalDirStateReader;
 import io.troupe.sharding.group.ReplicationGroupHost;
+import io.troupe.sharding.joining.ClusterLifecycle;
 import io.troupe.sharding.link.LegacyRequestServer;
 import io.troupe.sharding.link.NodePortServer;
 import io.troupe.sharding.security.CapabilitySigner;
@@ -206,7 +208,7 @@ public final class NodeRuntime implements AutoCloseable {
       throws InterruptedException {
     long begun = System.nanoTime();
     try {
-      return ClusterNode.start(
+      return ClusterLifecycle.start(
           settings,
           keys.security(),
           limit,
@@ -270,6 +272,7 @@ public final class NodeRuntime implements AutoCloseable {
     AtomicReference<@Nullable StreamEndpoint> endpoint = new AtomicReference<>();
     AtomicInteger requestPort = new AtomicInteger();
     DiskThroughputMeter load = new DiskThroughputMeter(Path.of("/proc/self/io"), System::nanoTime);
+    DuplicateDirGuard.check(system, data.node());
     Entities all =
         Entities.start(
             system,
@@ -641,7 +644,7 @@ public final class NodeRuntime implements AutoCloseable {
     NodePortServer.of(system).ifPresent(NodePortServer::stopServing);
     requests.ifPresent(LegacyRequestServer::close); // clients now use other nodes
     try {
-      if (!ClusterNode.stop(system, STOP_TIMEOUT)) {
+      if (!ClusterLifecycle.stop(system, STOP_TIMEOUT)) {
         LOG.warn("node={} event=stop-incomplete", data.node());
       }
     } catch (InterruptedException e) {
