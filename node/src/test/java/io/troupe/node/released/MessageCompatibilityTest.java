@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MessageCompatibilityTest {
   private static final Path RECORDED = Path.of("src/test/resources/released");
   private static final Path CURRENT = Path.of("target/messages.txt");
+  private static final Pattern TOP_LEVEL_CLASS = Pattern.compile("io\\.troupe\\.[\\w.]+");
 
   static List<Path> versions() throws IOException {
     try (Stream<Path> versions = Files.list(RECORDED)) {
@@ -75,7 +78,7 @@ class MessageCompatibilityTest {
   @MethodSource("versions")
   void messagesOnlyGainComponents(Path recorded) throws IOException {
     Map<Integer, List<String>> now = messages();
-    for (String line : Files.readAllLines(recorded)) {
+    for (String line : withCurrentNames(Files.readString(recorded)).lines().toList()) {
       List<String> words = List.of(line.split(" ", -1));
       List<String> before = words.subList(1, words.size());
       List<String> after = now.get(Integer.parseInt(words.getFirst()));
@@ -83,6 +86,17 @@ class MessageCompatibilityTest {
       assertThat(after).as("%s in %s", line, recorded).startsWith(before.toArray(String[]::new));
       assertThat(addedTo(after, before.size() - 1)).as("@Added behind: %s", line).isTrue();
     }
+  }
+
+  /** Kryo writes ids instead of class names, so a class may be renamed if it keeps its id. */
+  private static String withCurrentNames(String recorded) throws IOException {
+    Map<String, String> renamed =
+        Files.readAllLines(RECORDED.resolve("renamed.txt")).stream()
+            .map(line -> line.split(" ", -1))
+            .collect(Collectors.toMap(names -> names[0], names -> names[1]));
+    return TOP_LEVEL_CLASS
+        .matcher(recorded)
+        .replaceAll(name -> renamed.getOrDefault(name.group(), name.group()));
   }
 
   private static boolean addedTo(List<String> type, int before) {
