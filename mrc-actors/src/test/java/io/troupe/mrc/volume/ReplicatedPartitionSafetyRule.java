@@ -15,7 +15,7 @@ enum ReplicatedPartitionSafetyRule {
   /** The lease holder serves only when its log has all committed entries. */
   RECOVER_BEFORE_SERVING(30),
   /** The lease holder serves only when it has applied all committed entries. */
-  APPLY_BEFORE_SERVING(1207),
+  APPLY_BEFORE_SERVING(3997),
   /** A change is answered when it is committed. */
   COMMIT_BEFORE_ANSWERING(1),
   /** An entry is committed only when a majority has it on disk. */
@@ -35,7 +35,7 @@ enum ReplicatedPartitionSafetyRule {
   /** A change's outcome is stored in the same commit. */
   REMEMBER_OUTCOMES(1),
   /** An outcome that changed nothing is stored too if the client has retried. */
-  REMEMBER_WHAT_CHANGED_NOTHING(803),
+  REMEMBER_WHAT_CHANGED_NOTHING(1017),
   /** A change, which may open a file, is bound to the Volume incarnation that its client knows. */
   ASK_ONE_VOLUME(53356);
 
