@@ -109,6 +109,6 @@ int size = ClusterSim.OBJECT_BYTES;
 ByteBuffer all = ByteBuffer.allocate(length);
 for (SimOsd osd : cluster.osds) {
 List<Long> objects = LongStream.range(0, length / size).filter(o -> osdOf(o).equals(osd)).boxed().toList();
-osd.durableContent(file(), objects, size).forEach((o, bytes) -> all.put(o.intValue() * size, bytes)); }
+osd.durableContent(file(), objects, size, cluster.mrc.describeDurable(inode).pendingCut()).forEach((o, bytes) -> all.put(o.intValue() * size, bytes)); }
 return all.array(); }
 }

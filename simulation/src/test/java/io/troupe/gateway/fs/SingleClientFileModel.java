@@ -95,7 +95,7 @@ byte[] durable = sim.durableContent(UNITS * UNIT);
       }
       List<Byte> found = List.of(durable[unit * UNIT], durable[unit * UNIT + UNIT - 1]);
 if (!allowed.containsAll(found)) { throw new AssertionError("unit " + unit + " has " + found + ", not one of " + allowed); } }
-checkSize(sim.cluster.mrc.durableSize(sim.inode), flushBegun); }
+checkSize(sim.cluster.mrc.describeDurable(sim.inode).attributes().sizeBytes(), flushBegun); }
 
 private void checkSize(long size, long flushBegun) {
     List<Change> truncates =

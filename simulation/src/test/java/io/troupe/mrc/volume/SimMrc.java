@@ -202,8 +202,8 @@ public void disableLockRule(String name) { lockRules.removeIf(rule -> rule.name(
     return namespace.describe(inode).orThrow();
   }
 
-  /** Returns a file's size in the synced records. */
-public long durableSize(long inode) { return new NamespaceReader(PARTITION, disk.durableRecords()).attributes(inode).orThrow().sizeBytes(); }
+/** Returns a file's description from the synced records. */
+public FileDescription describeDurable(long inode) { return new NamespaceReader(PARTITION, disk.durableRecords()).describe(inode).orThrow(); }
 
 public int openCount(long inode) { return Objects.requireNonNull(running).server.opens().openCount(inode); }
 

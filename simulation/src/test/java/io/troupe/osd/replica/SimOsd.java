@@ -7,6 +7,7 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.volume.PendingCut;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -407,12 +409,17 @@ public void unsyncedDataDropped() { eventScheduler.lost(); } }
     }
   }
 
-/** Returns by object the data of an unreplicated file that no power loss can take. */
-public Map<Long, byte[]> durableContent(FileId file, List<Long> objects, int length) {
+/**
+ * Returns by object the data of an unreplicated file that no power loss can take.
+ *
+ * @param pending a truncate that the MRC has committed, and that this OSD may have yet to apply
+ */
+public Map<Long, byte[]> durableContent(FileId file, List<Long> objects, int length, Optional<PendingCut> pending) {
 try {
 FileDataHandle durable = ((SimOsdStorage.Unreplicated) store).store().openDurable(file);
 Map<Long, byte[]> found = new HashMap<>();
-for (long object : objects) { found.put(object, read(durable, object, length)); }
+long end = pending.filter(cut -> cut.truncateEpoch() > durable.truncateEpoch()).map(PendingCut::sizeBytes).orElse(Long.MAX_VALUE);
+for (long object : objects) { byte[] bytes = read(durable, object, length); Arrays.fill(bytes, Math.clamp(end - object * length, 0, length), length, (byte) 0); found.put(object, bytes); }
 return found;
 } catch (IOException | ObjectStoreException e) { throw new AssertionError("the synced state cannot be read", e); } }
 
