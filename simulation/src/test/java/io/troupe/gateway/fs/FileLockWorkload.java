@@ -35,7 +35,10 @@ final class FileLockWorkload {
   /** The longest acceptable wait for a lock, allowing for being overtaken several times. */
   private static final long MAX_WAIT_NANOS = Duration.ofMinutes(30).toNanos();
 
-  private final ClusterSimDriver sim;
+  /** Several times as long as a run needs. */
+private static final Duration MAX_RUN_TIME = Duration.ofHours(1);
+
+private final ClusterSimDriver sim;
   private final RandomGenerator random;
   private final boolean hasDurableSessions;
 
@@ -59,7 +62,8 @@ final class FileLockWorkload {
       if (!hasDurableSessions) { repeatFault(Integer.MAX_VALUE, sessionMillis, mount::replaceSession); }
     }
     repeatFault(MRC_RESTARTS, 60_000, () -> sim.restartMrc(random.nextBoolean()));
-    sim.settle();
+    sim.events.after(MAX_RUN_TIME, () -> { throw new AssertionError("programs still wait after " + grantCount + " grants"); });
+sim.settle();
     return grantCount;
   }
 
