@@ -9,6 +9,7 @@ import io.troupe.sharding.directory.DirEntity;
 import io.troupe.sharding.directory.DirReplicaCount;
 import io.troupe.sharding.directory.DirReplicationGroup;
 import io.troupe.sharding.directory.DirSettings;
+import io.troupe.sharding.directory.DuplicateDirGuard;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import java.time.Clock;
 import java.time.Duration;
@@ -41,8 +42,13 @@ public final class DirRole {
     return !group.current().isSole();
   }
 
-  /** The entity type to host. Call {@link #started} once the entities are reachable. */
-  public Hosting<DirectoryCommand> hosting() {
+  /**
+   * The entity type to host. Call {@link #started} once the entities are reachable.
+   *
+   * @throws IllegalStateException if this node cannot hold the cluster's DIR
+   */
+  public Hosting<DirectoryCommand> hosting(NodeId self) {
+    DuplicateDirGuard.check(system, self);
     return new Hosting<>(
         EntityTypes.DIRECTORY,
         context -> {

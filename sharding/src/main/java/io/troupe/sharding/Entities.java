@@ -20,6 +20,8 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.time.Backoff;
+import io.troupe.actors.time.Deadline;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lease.LeaseEntity;
 import io.troupe.lease.LeaseNodeActor;
@@ -77,10 +79,8 @@ public final class Entities {
   /** How long a request waits for the master of a group to be found. */
   private static final Duration MASTER_WAIT = Duration.ofMillis(500);
 
-  private static final long MIN_BACKOFF_NANOS = Duration.ofMillis(2).toNanos();
-
-  /** {@link Masters} repeats a look-up no more often than this. */
-  private static final long MAX_BACKOFF_NANOS = Duration.ofMillis(20).toNanos();
+  /** {@link Masters} repeats a look-up no more often than the longest of these delays. */
+  private static final Backoff LOOKUP_BACKOFF = Backoff.ofMillis(2, 20);
 
   private final Map<EntityTypeKey<?>, ActorRef<?>> regions = new ConcurrentHashMap<>();
 
@@ -369,7 +369,7 @@ public final class Entities {
         dirViewCache.view().partition(partition).filter(PartitionRecord::isReplicated).isPresent();
     return askWhenKnown(
         () -> masterOf(partition),
-        mayBeFound ? limit.toNanos() - MAX_BACKOFF_NANOS : 0,
+        mayBeFound ? limit.toNanos() - LOOKUP_BACKOFF.max().toNanos() : 0,
         limit,
         (master, left) ->
             master.isPresent()
@@ -445,11 +445,10 @@ public final class Entities {
       return send.apply(known, limit);
     }
     CompletableFuture<Optional<NodeId>> found = new CompletableFuture<>();
-    long start = System.nanoTime();
-    whenKnown(lookUp, found::complete, start + waitNanos, MIN_BACKOFF_NANOS);
+    Deadline deadline = Deadline.after(Duration.ofNanos(waitNanos));
+    whenKnown(lookUp, found::complete, deadline, LOOKUP_BACKOFF);
     return found.thenCompose(
-        master ->
-            send.apply(master, limit.minusNanos(Math.min(waitNanos, System.nanoTime() - start))));
+        master -> send.apply(master, limit.minusNanos(waitNanos - deadline.remainingNanos())));
   }
 
   /**
@@ -458,23 +457,21 @@ public final class Entities {
    * wait, a caller that asks once, or retries rarely, would never reach it.
    */
   private void whenKnown(Supplier<Optional<NodeId>> lookUp, Consumer<Optional<NodeId>> then) {
-    whenKnown(lookUp, then, System.nanoTime() + MASTER_WAIT.toNanos(), MIN_BACKOFF_NANOS);
+    whenKnown(lookUp, then, Deadline.after(MASTER_WAIT), LOOKUP_BACKOFF);
   }
 
   private void whenKnown(
       Supplier<Optional<NodeId>> lookUp,
       Consumer<Optional<NodeId>> then,
-      long endNanos,
-      long pauseNanos) {
+      Deadline deadline,
+      Backoff backoff) {
     Optional<NodeId> master = lookUp.get();
-    long left = endNanos - System.nanoTime();
-    if (master.isPresent() || left <= 0) {
+    if (master.isPresent() || deadline.hasExpired()) {
       then.accept(master);
     } else { // not by the scheduler, whose tick is far longer than a look-up
-      long next = Math.min(2 * pauseNanos, MAX_BACKOFF_NANOS);
-      CompletableFuture.delayedExecutor(
-              Math.min(pauseNanos, left), TimeUnit.NANOSECONDS, system.executionContext())
-          .execute(() -> whenKnown(lookUp, then, endNanos, next));
+      long pause = Math.min(backoff.delay().toNanos(), deadline.remainingNanos());
+      CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS, system.executionContext())
+          .execute(() -> whenKnown(lookUp, then, deadline, backoff.next()));
     }
   }
 

@@ -16,7 +16,6 @@ import io.troupe.actors.replica.ReplicaDescription;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.lsm.pekko.LsmPluginConfig;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.sharding.directory.DuplicateDirGuard;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.joining.ClusterLifecycle;
 import io.troupe.testkit.Eventually;
@@ -99,12 +98,11 @@ final class ClusterNodeFixture implements AutoCloseable {
       DirRole directory = new DirRole(system);
       List<Hosting<?>> hostings = new ArrayList<>();
       if (roles.contains(Role.DIR)) {
-        hostings.add(directory.hosting());
+        hostings.add(directory.hosting(id));
       }
       if (roles.contains(Role.OSD)) {
         hostings.add(replicas(number));
       }
-      DuplicateDirGuard.check(system, id);
       entities = Entities.start(system, id, () -> describe(roles), hostings);
       directory.started(entities);
       CompletionStage<Done> part = CompletableFuture.completedFuture(Done.DONE);

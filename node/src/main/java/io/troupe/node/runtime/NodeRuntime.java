@@ -46,7 +46,6 @@ import io.troupe.sharding.DirRole;
 import io.troupe.sharding.DirViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Hosting;
-import io.troupe.sharding.directory.DuplicateDirGuard;
 import io.troupe.sharding.directory.LocalDirStateReader;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.joining.ClusterLifecycle;
@@ -263,7 +262,7 @@ public final class NodeRuntime implements AutoCloseable {
     DirRole directory = new DirRole(system);
     List<Hosting<?>> hostings = new ArrayList<>();
     if (options.roles().contains(Role.DIR)) {
-      hostings.add(directory.hosting());
+      hostings.add(directory.hosting(data.node()));
     }
     Optional<MrcRole> mrc =
         options.roles().contains(Role.MRC) ? Optional.of(new MrcRole(system)) : Optional.empty();
@@ -272,7 +271,6 @@ public final class NodeRuntime implements AutoCloseable {
     AtomicReference<@Nullable StreamEndpoint> endpoint = new AtomicReference<>();
     AtomicInteger requestPort = new AtomicInteger();
     DiskThroughputMeter load = new DiskThroughputMeter(Path.of("/proc/self/io"), System::nanoTime);
-    DuplicateDirGuard.check(system, data.node());
     Entities all =
         Entities.start(
             system,

@@ -6,7 +6,6 @@ import io.troupe.actors.id.CellId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.DirViewCache;
@@ -29,9 +28,6 @@ import org.apache.pekko.actor.typed.Props;
 /** This node's participation in the DIR's group. Thread-safe. */
 public final class DirReplicationGroup {
   private static final CellId CELL = new CellId("directory");
-
-  /** The keys that the DIR owns in a node's store. */
-  public static final GroupRanges RANGES = DirStorageKeys.RANGES;
 
   private final ActorSystem<?> system;
   private final int replicas;
