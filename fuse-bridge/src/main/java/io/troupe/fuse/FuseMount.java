@@ -338,7 +338,7 @@ public final class FuseMount implements AutoCloseable {
               + path
               + ": "
               + fuseOperationDispatcher.describeNegotiation()
-              + ", 7.31 is needed");
+              + ", but Troupe needs FUSE 7.31 or newer");
     }
   }
 

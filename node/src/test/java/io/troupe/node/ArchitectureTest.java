@@ -13,6 +13,9 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.audit.AuditPage;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Compression;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.Index;
@@ -76,7 +79,9 @@ final class ArchitectureTest {
           .matching("io.troupe.(**)")
           .should()
           .beFreeOfCycles()
-          .ignoreDependency(alwaysTrue(), RELEASED_ENGINE_TYPES);
+          .ignoreDependency(alwaysTrue(), RELEASED_ENGINE_TYPES)
+          // Programs import the audit log's records, which both describe and travel in commands.
+          .ignoreDependency(belongToAnyOf(VolumeCommand.class), belongToAnyOf(AuditEntry.class, AuditPage.class));
 
   /** Ensures that no cycle of classes can pass through the exempted types. */
   @ArchTest
@@ -84,7 +89,7 @@ final class ArchitectureTest {
       classes()
           .that(RELEASED_ENGINE_TYPES)
           .should()
-          .onlyDependOnClassesThat(resideOutsideOfPackage("io.troupe..").or(RELEASED_ENGINE_TYPES));
+          .onlyDependOnClassesThat(resideOutsideOfPackage("io.troupe..").or(RELEASED_ENGINE_TYPES).onResultOf(JavaClass::getBaseComponentType));
 
   @ArchTest
   static final ArchRule LSM_ENGINE_DOES_NOT_USE_PEKKO =
