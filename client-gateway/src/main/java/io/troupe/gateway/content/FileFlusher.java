@@ -467,9 +467,4 @@ public final class FileFlusher {
     return Result.failed(
         Errno.EIO, "OSD " + q.osd() + " lost unsynced data of " + missing + " files");
   }
-
-  /** See {@link AsyncResults#allOf}. */
-  public static CompletionStage<Result<Done>> allOf(List<CompletionStage<Result<Done>>> replies) {
-    return AsyncResults.allOf(replies);
-  }
 }

@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.access.AsyncResults;
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.directory.Protocol;
@@ -199,7 +200,7 @@ record VolumeTakeover(
     return mrc.mailbox()
         .call(
             () ->
-                FileFlusher.allOf(
+                AsyncResults.allOf(
                         files.all().stream()
                             .map(open -> flusher.flush(open, FlushLevel.CLOSE))
                             .toList())
